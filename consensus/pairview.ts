@@ -17,6 +17,7 @@ import {
   acceptedFor,
   currentSession,
   groupSpecOf,
+  hasEnded,
   isRestarting,
   nodeSpecOf,
   timingsInUse,
@@ -250,16 +251,19 @@ export class PairView {
   private bystanders(self: NodeId, peer: NodeId): FurtherNode[] {
     const { ledger, liveness } = this.deps;
     return (ledger.document?.nodes ?? []).flatMap(({ name: node }) => {
+      if (node === self || node === peer) return [];
       // No session ends during a split, so the next process finds the same.
-      const session = node === self || node === peer ? null : currentSession(ledger, node);
-      if (session === null) return [];
-      const heard = heardOf(liveness, node);
+      const [session, heard] = [currentSession(ledger, node), heardOf(liveness, node)];
+      const isNewcomer = heard !== null && !hasEnded(ledger, heard.session);
+      const incarnation = (session !== null || isNewcomer ? (heard?.newest ?? session?.id) : null)
+        ?.incarnation;
+      if (incarnation === undefined) return [];
       return {
         node,
-        incarnation: (heard?.newest ?? session.id).incarnation,
+        incarnation,
         ranAt: heard === null ? 0 : ranAt(heard, this.deps.timing().suspectAfter),
         heardAt: heard?.receivedAt ?? 0,
-        isUnlikely: !mayBeSwapped(ledger, peer, node),
+        isUnlikely: session === null || !mayBeSwapped(ledger, peer, node),
       };
     });
   }

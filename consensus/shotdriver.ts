@@ -147,6 +147,12 @@ export class ShotDriver {
     });
   }
 
+  private isNewcomer(node: NodeId): boolean {
+    const { ledger, liveness } = this.state;
+    const session = heardOf(liveness, node)?.session;
+    return session !== undefined && !hasEnded(ledger, session) && currentSession(ledger, node) === null;
+  }
+
   /** Two learners do not hear each other, but the leader would have suspected one that fell silent (F3). */
   private heardByLeader(node: NodeId, now: Millis): Bystander | null {
     const { ledger, session, timing } = this.state;
@@ -198,6 +204,7 @@ export class ShotDriver {
       ...(ledger.level >= SHOTS_FROM ? { shots: this.shotFacts() } : { holdsFireUntil: this.mayBeShotUntil }),
       missed: this.missed(now),
       heard: () => this.heard(now),
+      newcomers: () => this.heard(now).filter(({ node }) => this.isNewcomer(node)),
       bystandersOf: (node) => this.bystandersOf(node, now),
       areProven: (node, outlets) =>
         outlets.every((each) => findingOf(ledger.outlets, ledger.document, node, each) === "proven"),

@@ -3,7 +3,7 @@ import type { Millis } from "../consensus/core/types.ts";
 import type { FenceAttempt, Incarnation, Outlet } from "../consensus/ledger/types.ts";
 import type { Bystander } from "./bystanders.ts";
 import { describeOutlets } from "./evidence.ts";
-import { expose, exposedAt, likelyBystanders } from "./pairbystanders.ts";
+import { expose, exposedAt, likelyBystanders, noteOff } from "./pairbystanders.ts";
 import type { PairFacts } from "./pairfacts.ts";
 import { type Pair, phaseOf } from "./pairstate.ts";
 import { keyOf } from "./policy.ts";
@@ -38,6 +38,7 @@ export function onOperatorShot(pair: Pair, shot: OperatorShot, facts: PairFacts,
   if (pair.evidence !== null && pair.evidence.kind !== "fenced") return;
   pair.bystanders = shot.bystanders;
   expose(pair, shot.exposed, facts, now);
+  noteOff(pair, outlets, now);
   pair.attempts.push(...shot.attempts);
   pair.shown = { outlets, incarnation };
   pair.evidence = null;

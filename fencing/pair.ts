@@ -20,7 +20,7 @@ import {
 import { guardEvidence, judgeRisk } from "./jeopardy.ts";
 import { isSuperseded, nextInquiry } from "./lostproof.ts";
 import { afterQuery } from "./overdue.ts";
-import { isOver, likelyBystanders, strayActs } from "./pairbystanders.ts";
+import { isOver, likelyBystanders, noteOff, strayActs } from "./pairbystanders.ts";
 import type { PairAct, PairFacts, PairPhase } from "./pairfacts.ts";
 import { farewellOf, mayHaveWaited, overdueActs, power, shotActs, turnFactsOf } from "./pairshots.ts";
 import { eligibleNow, isMissedBy, judgeNow, type Pair, phaseOf } from "./pairstate.ts";
@@ -173,6 +173,7 @@ export function onPowerReport(
     pair.shown = null;
   }
   if (!verifiedOff) return;
+  noteOff(pair, underway.outlets, now);
   pair.overdue.clear();
   if (facts.contactAt !== null && facts.contactAt > askedAt) {
     pair.recheck = underway.outlets; // contact after the query voids its answer (R1)
@@ -235,8 +236,15 @@ export function considerPair(pair: Pair, facts: PairFacts, now: Millis): PairAct
   // The peer reports that it is solo, so this node's log may be behind (R7).
   if (facts.heard?.report?.alone != null) pair.eligibility = null;
   if (phase !== "apart") settleApart(pair, phase);
-  if (phase === "alone" || (phase === "together" && isOver(pair.exposure, facts, now))) pair.exposure = null;
-  const acts = phase === "off" ? [] : [...probeAct(pair, facts, phase, now), ...listenAct(pair, facts, now)];
+  if (phase !== "apart" && isOver(pair.exposure, facts, now)) pair.exposure = null;
+  const acts =
+    phase === "off"
+      ? []
+      : [
+          ...strayActs(pair, facts, now),
+          ...probeAct(pair, facts, phase, now),
+          ...listenAct(pair, facts, now),
+        ];
   if (phase !== "together") pair.stackSince = null;
   switch (phase) {
     case "off":
@@ -359,11 +367,12 @@ function apartActs(pair: Pair, facts: PairFacts, now: Millis): PairAct[] {
   }
   if (pair.evidence !== null) {
     const verdict = judgeNow(pair, facts);
-    if (!verdict.ok) return strayActs(pair, facts, now);
+    if (!verdict.ok) return [];
     const { kind, incarnation, description } = pair.evidence;
     const stop =
       kind === "guard" || kind === "released" ? null : { kind, incarnation, evidence: description };
     pair.proven = stop;
+    if (kind === "fenced") pair.exposure = null;
     pair.underway = null;
     if (kind === "fenced" && facts.arbitration.switchOn && facts.switchOn && !pair.staysOff) {
       pair.toSwitchOn = {

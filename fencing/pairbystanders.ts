@@ -1,6 +1,6 @@
 /** The further nodes of a pair, which a shot at the peer may hit instead (F3). */
 import type { Millis } from "../consensus/core/types.ts";
-import type { Incarnation } from "../consensus/ledger/types.ts";
+import type { Incarnation, Outlet } from "../consensus/ledger/types.ts";
 import { type Bystander, isAmong, type StrayFinding, unheard } from "./bystanders.ts";
 import type { PairFacts } from "./pairfacts.ts";
 import type { Pair } from "./pairstate.ts";
@@ -12,7 +12,8 @@ export interface Exposure {
   /** Of the newest shot, and of its target. */
   readonly at: Millis;
   readonly incarnation: Incarnation;
-  readonly isReported: boolean;
+  /** When its outlets were read as off, until that has been judged. */
+  readonly off?: { readonly at: Millis; readonly outlets: readonly Outlet[] } | undefined;
 }
 
 /** Those that this node hears. The others may be on the far side of the split. */
@@ -25,8 +26,7 @@ export const likelyBystanders = ({ bystanders }: PairFacts): Bystander[] =>
 /** An earlier shot may have stopped one that is no longer heard. */
 export function expose(pair: Pair, heard: readonly Bystander[], facts: PairFacts, now: Millis): void {
   const nodes = [...(pair.exposure?.nodes.filter((each) => !isAmong(heard, each)) ?? []), ...heard];
-  if (nodes.length > 0)
-    pair.exposure = { nodes, at: now, incarnation: facts.peerIncarnation, isReported: false };
+  if (nodes.length > 0) pair.exposure = { nodes, at: now, incarnation: facts.peerIncarnation };
 }
 
 /** It outlasts its split, as a shot does, until a routine query must have found an outlet that is off (F10). */
@@ -41,15 +41,16 @@ export function missingBystanders({ evidence, bystanders, exposure }: Pair, fact
   return unheard(all, facts.bystanders?.() ?? [], evidence.at);
 }
 
-/** Once for each shot, when a node that was heard until then has stayed silent since (F10). */
+export function noteOff(pair: Pair, outlets: readonly Outlet[], now: Millis): void {
+  if (pair.exposure !== null) pair.exposure = { ...pair.exposure, off: { at: now, outlets } };
+}
+
+/** Reports the nodes that were heard until a shot and have not run since, whatever has become of the split (F10). */
 export function strayActs(pair: Pair, facts: PairFacts, now: Millis): StrayFinding[] {
-  const { evidence, shown, exposure } = pair;
-  if (exposure === null || exposure.isReported || shown === null) return [];
-  if (now - (evidence?.at ?? now) < 2 * facts.timing.ttl) return [];
-  const hit = missingBystanders(pair, facts).flatMap((each) =>
-    isAmong(exposure.nodes, each) ? each.node : [],
-  );
-  if (hit.length === 0) return [];
-  pair.exposure = { ...exposure, isReported: true };
-  return [{ type: "stray", node: facts.peer, outlets: shown.outlets, finding: "failed", hit }];
+  const { exposure } = pair;
+  if (exposure?.off === undefined || now - exposure.off.at < 2 * facts.timing.ttl) return [];
+  const { at, outlets } = exposure.off;
+  const hit = unheard(exposure.nodes, facts.bystanders?.() ?? [], at).map(({ node }) => node);
+  pair.exposure = hit.length === 0 ? null : { ...exposure, off: undefined };
+  return hit.length === 0 ? [] : [{ type: "stray", node: facts.peer, outlets, finding: "failed", hit }];
 }

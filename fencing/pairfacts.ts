@@ -90,7 +90,7 @@ export interface PairFacts {
   readonly restarting: boolean;
   /** Until then, an operator's shot at this node may be on its way (F8). */
   readonly shotDueUntil?: Millis;
-  /** The further nodes that have a session, as they were last heard (F3). */
+  /** The further nodes that have a session or ask for one, as they were last heard (F3). */
   readonly bystanders?: () => readonly FurtherNode[];
   /** What would decide the length of a turn, by each document that is in the log and not applied. */
   readonly unapplied?: () => Partial<

@@ -56,6 +56,8 @@ export interface SuccessionFacts {
   readonly heard: () => readonly Bystander[];
   /** By the ledger, each with the incarnation that was last heard. Null while the ledger records no shots. */
   readonly bystandersOf?: (node: NodeId) => readonly Bystander[] | null;
+  /** Those of `heard` that have yet to get a session, so that no record names them. */
+  readonly newcomers?: () => readonly Bystander[];
   /** Whether these outlets have passed `fence test --really`. */
   readonly areProven?: (node: NodeId, outlets: readonly Outlet[]) => boolean;
   /** Whether a shot at the node could hit a machine that is away already. */
@@ -118,6 +120,10 @@ interface Case {
   hasCrossed: boolean;
   /** As they were before the newest order, unless they have run since the answer to its query. */
   bystanders: readonly Bystander[];
+  /** Those of them that had no session. */
+  newcomers: readonly Bystander[];
+  /** The outlets of an order had passed their test. A bystander's silence ends that pass. */
+  wereProven: boolean;
   /** Those of them that are back with a new incarnation, while the outlets are read again. */
   returned: readonly Bystander[];
 }
@@ -187,6 +193,8 @@ const caseOf = (target: Target, switched: readonly Outlet[], now: Millis): Case 
   acceptedAt: null,
   hasCrossed: false,
   bystanders: [],
+  newcomers: [],
+  wereProven: false,
   returned: [],
 });
 
@@ -226,19 +234,25 @@ function enter(open: Case, step: Step, notBefore: Millis): void {
   open.notBefore = notBefore;
 }
 
-/** A bystander that is heard from now on may have got its power back by this (F3). */
-function beginSwitchOn(state: Succession, open: Case, facts: SuccessionFacts, now: Millis): void {
-  const { target, switched: outlets } = open;
+function noteStray(state: Succession, open: Case, facts: SuccessionFacts): void {
+  const { target, switched: outlets, wereProven } = open;
   const bystanders = unheard(open.bystanders, facts.heard());
   if (bystanders.length > 0) {
     const { node, incarnation } = target;
-    const wereProven = facts.areProven?.(node, outlets) === true;
     state.strays.set(node, { incarnation, revision: facts.revision, outlets, bystanders, wereProven });
     const finding = state.retried.get(node) === incarnation ? "wrong" : "failed";
     const hit = bystanders.map((each) => each.node);
     if (open.acceptedAt !== null) state.strayFindings.push({ type: "stray", node, outlets, finding, hit });
   }
   open.bystanders = [];
+  open.newcomers = [];
+  open.wereProven = false;
+}
+
+/** A bystander that is heard from now on may have got its power back by this (F3). */
+function beginSwitchOn(state: Succession, open: Case, facts: SuccessionFacts, now: Millis): void {
+  const { target, switched: outlets } = open;
+  noteStray(state, open, facts);
   open.switched = withBmcs(target.levels, outlets);
   enter(open, { type: "switch-on", tries: SWITCH_ON_TRIES, until: switchOnUntil(target.levels, now) }, now);
 }
@@ -258,6 +272,7 @@ function advance(state: Succession, open: Case, facts: SuccessionFacts, now: Mil
   const stops = facts.stops.filter((each) => each.node === node && each.incarnation >= incarnation);
   // After an operator's proof, the machine may be meant to stay off (F4).
   const conclude = (): boolean => {
+    noteStray(state, open, facts);
     if (stops.some(({ kind }) => kind === "operator") || !switchOn()) return false;
     if (stops.length > 0) open.notBefore = secondOffLandsBy(open, facts) ?? now;
     return true;
@@ -286,7 +301,7 @@ function advance(state: Succession, open: Case, facts: SuccessionFacts, now: Mil
         return true;
       }
       open.bystanders = unheard(open.bystanders, facts.heard(), step.answeredAt).filter((each) =>
-        isAmong(facts.bystandersOf?.(node) ?? open.bystanders, each),
+        isAmong([...(facts.bystandersOf?.(node) ?? open.bystanders), ...open.newcomers], each),
       );
       if (now - step.askedAt <= COMMIT_PATIENCE_MS) return true;
       return now >= facts.validUntil || open.bystanders.length > 0 ? switchOn() : true;
@@ -340,7 +355,10 @@ function dueActs(state: Succession, open: Case, facts: SuccessionFacts, now: Mil
       const { validUntil: until, shots, holdsFireUntil = now } = facts;
       const ask = (action: "off" | "status", latest: Millis): Order[] => {
         const orders = order(state, open, { action, outlets, until: latest });
-        if (orders.length > 0) open.bystanders = bystandersNow(open, facts);
+        if (orders.length === 0) return orders;
+        open.wereProven ||= facts.areProven?.(target.node, outlets) === true;
+        open.newcomers = renewed(open.newcomers, facts.newcomers?.() ?? [], open);
+        open.bystanders = bystandersNow(open, facts);
         return orders;
       };
       if (isExhausted(state, target.node, facts, now)) return ask("status", until);
@@ -363,14 +381,13 @@ function dueActs(state: Succession, open: Case, facts: SuccessionFacts, now: Mil
   }
 }
 
+/** An earlier order may have stopped one that is no longer heard. */
+const renewed = (earlier: readonly Bystander[], heard: readonly Bystander[], { target }: Case): Bystander[] =>
+  [...earlier.filter((each) => !isAmong(heard, each)), ...heard].filter(({ node }) => node !== target.node);
+
 function bystandersNow(open: Case, facts: SuccessionFacts): readonly Bystander[] {
-  const heard = facts.heard().filter(({ node }) => node !== open.target.node);
-  return (
-    facts.bystandersOf?.(open.target.node) ?? [
-      ...open.bystanders.filter((each) => !isAmong(heard, each)),
-      ...heard,
-    ]
-  );
+  const recorded = facts.bystandersOf?.(open.target.node);
+  return recorded ? renewed(open.newcomers, recorded, open) : renewed(open.bystanders, facts.heard(), open);
 }
 
 /** A bystander with a new incarnation may have had its power back by these outlets. */

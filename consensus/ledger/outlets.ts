@@ -441,14 +441,15 @@ export function recordOutlet(ledger: Ledger, command: OutletCommand): LedgerEven
   return [{ type: "outlet-found", ...found }];
 }
 
-export function describeFinding({ node, device, outlet, finding }: OutletRecord): string {
+export function describeFinding(record: OutletRecord): string {
+  const { node, device, outlet, finding } = record;
   const what = {
     off: `reads as off while ${node} runs, and proves nothing until it reads as on`,
     on: "reads as on again",
     wrong: `cannot be relied on to switch ${node} off, and is not used until a test proves it`,
     proven: `has switched ${node} off and on in a test`,
-    failed: `has not switched ${node} off`,
-    obeyed: `has switched ${node} off`,
+    failed: `has not switched ${node} off, or has hit another node`,
+    obeyed: endsPass(record) ? `needs another test for ${node}` : `has switched ${node} off`,
     unheeded: `would read ${node} as off while it runs, and proves nothing`,
     heeded: `can stop ${node}, which says so itself`,
   };

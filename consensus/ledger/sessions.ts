@@ -22,7 +22,7 @@ import {
 } from "./query.ts";
 import { putLease } from "./records.ts";
 import { type CommandOf, type EntryPosition, liveOr, nameOf, refuse } from "./refuse.ts";
-import { excuseBystander } from "./shots.ts";
+import { excuseBystander, noteLostBystander } from "./shots.ts";
 import { contradiction, describeContradiction, recordStart } from "./stores.ts";
 import { leavesDisk } from "./ties.ts";
 import type { GroupSpec, ProofKind } from "./types.ts";
@@ -213,6 +213,7 @@ export function expire(ledger: Ledger, at: EntryPosition, command: CommandOf<"ex
     .sort((a, b) => compareSessions(b.id, a.id));
   // The session never reopens (N5). It was live, so `ended` only grows.
   ledger.ended.set(record.id.node, record.id);
+  noteLostBystander(ledger, record.id.node);
   const events: LedgerEvent[] = [];
   for (const session of ending) {
     ledger.sessions.delete(sessionKey(session.id));

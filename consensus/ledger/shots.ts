@@ -3,7 +3,7 @@ import type { LogIndex, Millis, NodeId } from "../core/types.ts";
 import { findingOf, isDoubt, withoutPasses } from "./outlets.ts";
 import { currentSession, nodeSpecOf } from "./query.ts";
 import { type EntryPosition, refuse } from "./refuse.ts";
-import type { ClusterDocument, Ledger, LedgerEvent } from "./types.ts";
+import type { ClusterDocument, Lease, Ledger, LedgerEvent } from "./types.ts";
 
 /** From this level on, the ledger has shots and what is known of outlets. */
 export const SHOTS_FROM = 4;
@@ -160,11 +160,24 @@ function hasRunSince(ledger: Ledger, node: NodeId, index: LogIndex): boolean {
   return session.openedAt < index || ledger.ended.get(node)?.incarnation === session.id.incarnation;
 }
 
+function endPassesOf(ledger: Ledger, nodes: readonly NodeId[]): void {
+  ledger.outlets = withoutPasses(ledger.outlets, ({ node }) => nodes.includes(node));
+}
+
+/** The node has fallen silent before a shot at a lost holder has given its proof. That shot may have hit it (F10). */
+export function noteLostBystander(ledger: Ledger, node: NodeId): void {
+  if (ledger.shots.has(node)) return;
+  for (const [target, { bystanders }] of ledger.shots) {
+    const isAwaited = ({ state, holder }: Lease): boolean => state === "orphaned" && holder?.node === target;
+    if (bystanders?.includes(node) && [...ledger.leases.values()].some(isAwaited))
+      endPassesOf(ledger, [target, node]);
+  }
+}
+
 /** A shot that its target has outlived, and a bystander has not, speaks against the passes of both (F10). */
 function endPassesIfAstray(ledger: Ledger, target: NodeId, { bystanders = [], index }: ShotRecord): void {
   const hit = bystanders.filter((name) => !hasRunSince(ledger, name, index));
-  if (hit.length === 0 || !hasRunSince(ledger, target, index)) return;
-  ledger.outlets = withoutPasses(ledger.outlets, ({ node }) => node === target || hit.includes(node));
+  if (hit.length > 0 && hasRunSince(ledger, target, index)) endPassesOf(ledger, [target, ...hit]);
 }
 
 export function applyShot(ledger: Ledger, at: EntryPosition, command: ShotCommand): LedgerEvent[] {

@@ -354,6 +354,21 @@ test("F3: tested outlets get one more shot when the bystander is back, and no th
   assert.deepEqual(node.found, ["failed", "wrong"], "F10: the ledger is to keep both");
 });
 
+test("F3, F10: a node without a session is a bystander too, and an operator's proof does not hide its loss", () => {
+  const node = new Successor();
+  const newcomers = () => [{ node: gamma, incarnation: incarnation(1), ranAt: 0 }];
+  assert.equal(node.next(0, { bystandersOf: () => [], newcomers }), "off");
+  node.answer(true);
+  assert.equal(node.next(1000, { newcomers: () => [], heard: () => [] }), "nothing");
+  const confirmed = {
+    node: TARGET.node,
+    incarnation: TARGET.incarnation,
+    kind: "operator",
+  } as SuccessionFacts["stops"][number];
+  assert.equal(node.next(1000, { targets: [], stops: [confirmed] }), "nothing");
+  assert.deepEqual(node.found, ["failed"]);
+});
+
 test("F3: it holds its fire while the shot could hit a machine that is away", () => {
   const node = new Successor();
   assert.equal(node.next(60_000, { mayStrayUnnoticed: () => true }), "nothing");

@@ -449,6 +449,12 @@ test("F10: a shot that its target outlives, and a bystander does not, ends the p
     passesAfter((world) => reboot(world, "gamma")),
     [beta],
   );
+  const confirmed = passesAfter((world) => {
+    world.give(session("alpha"));
+    world.ready(session("alpha"), false);
+    for (const node of ["alpha", "gamma"]) world.expire(session(node));
+  });
+  assert.deepEqual(confirmed, [beta], "a group waits for the shot when the bystander is lost");
   const bothBoot = passesAfter((world) => {
     for (const node of ["alpha", "gamma"]) reboot(world, node);
   });

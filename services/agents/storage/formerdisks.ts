@@ -1,7 +1,7 @@
 /** Remembers which disks a name has meant. A disk can stay mounted when its name vanishes or means another (X6). */
 import { createHash } from "node:crypto";
-import { renameSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, renameSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
 import { messageOf } from "../../../errors.ts";
 import type { DiskIdentity } from "../../disknames.ts";
 import type { Resource, ResourceSpec } from "../../port.ts";
@@ -38,6 +38,15 @@ function diskNumbered(number: string): Disk {
 const nodeOf = ({ path, number }: Disk) =>
   [path, diskNumbered(number).path].map(knownDisk).find((each) => each?.number === number);
 
+/** Most file systems list their devices there, also after a lazy unmount. */
+function hasFileSystem({ number }: Disk): boolean {
+  const name = basename(diskNumbered(number).path);
+  const pools = namesIn("/sys/fs/btrfs").map((id) => `btrfs/${id}/devices`);
+  return [...namesIn("/sys/fs").filter((type) => type !== "cgroup"), ...pools].some((list) =>
+    existsSync(`/sys/fs/${list}/${name}`),
+  );
+}
+
 /** Leaves out a use by way of `current`, which the caller tests itself. */
 async function isInUse(disk: Disk, current: Disk | null, at: string, operation: Operation): Promise<boolean> {
   const { number } = disk;
@@ -51,6 +60,7 @@ async function isInUse(disk: Disk, current: Disk | null, at: string, operation: 
   if (above.length > 0) return false;
   const node = nodeOf(disk);
   if (node) return isClaimed(node, operation);
+  if (hasFileSystem(disk)) return true;
   return (await usersOf(at, number, operation)).some(({ isNamespace }) => isNamespace);
 }
 

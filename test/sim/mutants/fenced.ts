@@ -42,8 +42,8 @@ export const FENCED_MUTANTS: readonly Mutant[] = [
     edit(DRIVER, "ranAt(heard, timing().suspectAfter)", "heard.receivedAt"),
   ),
   mutant(
-    "F10 a pass outlasts a shot that its target has outlived",
-    edit("consensus/ledger/shots", "hit.length === 0", "true"),
+    "F10 a pass outlasts a shot that has stopped a bystander",
+    edit("consensus/ledger/shots", "nodes.includes(node)", "false"),
   ),
   mutant("F4 the ledger's shots do not count", edit(SHOTS, "failed + facts.recentProofs(node)", "failed")),
   mutant(
