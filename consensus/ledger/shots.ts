@@ -176,7 +176,7 @@ export function noteLostBystander(ledger: Ledger, node: NodeId): void {
 
 /** A shot that its target has outlived, and a bystander has not, speaks against the passes of both (F10). */
 function endPassesIfAstray(ledger: Ledger, target: NodeId, { bystanders = [], index }: ShotRecord): void {
-  const hit = bystanders.filter((name) => !hasRunSince(ledger, name, index));
+  const hit = bystanders.filter((name) => !ledger.shots.has(name) && !hasRunSince(ledger, name, index));
   if (hit.length > 0 && hasRunSince(ledger, target, index)) endPassesOf(ledger, [target, ...hit]);
 }
 

@@ -39,12 +39,16 @@ const PENDING_MS = 10 * 60_000;
 const WITHDRAW_PAUSE_MS = 250;
 const WITHDRAW_LOOKS = 240;
 
+/** The nodes that the order could hit instead, without any sign of that (F3). */
+const unnoticed = ({ parts, node }: Switching): NodeId[] =>
+  isHeard(parts, node) ? [] : awayAndUntested(parts.replica.ledger, node);
+
 /** Each resolves with the last line for the operator. */
 const ACTIONS: Record<FenceRequest["action"], (switching: Switching) => Promise<string>> = {
   async off(switching) {
-    const { parts, node } = switching;
+    const { node } = switching;
     const awaitSecondShot = watchSecondShot(switching);
-    const away = isHeard(parts, node) ? [] : awayAndUntested(parts.replica.ledger, node);
+    const away = unnoticed(switching);
     const proof = await switchOff(switching);
     await awaitTakeover(switching);
     await endHoldBack(switching, proof);
@@ -61,9 +65,13 @@ const ACTIONS: Record<FenceRequest["action"], (switching: Switching) => Promise<
     return `${switching.node} has power`;
   },
   async reboot(switching) {
+    const { parts, node } = switching;
+    const away = unnoticed(switching);
     await ACTIONS.off(switching);
     await switchOn(switching);
-    return `${switching.node} was read as off, and has power again`;
+    return away.length === 0 || isHeard(parts, node)
+      ? `${node} was read as off, and has power again`
+      : `its outlets were off and are on again, but ${node} may have run on: ${describeUntested(node, away)}`;
   },
   test: testByReading,
   "test-really": testBySwitching,

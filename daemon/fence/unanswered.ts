@@ -2,7 +2,7 @@
 
 import { formatDuration } from "../../configuration/duration.ts";
 import type { NodeId } from "../../consensus/core/types.ts";
-import { SHOTS_FROM } from "../../consensus/ledger/shots.ts";
+import { awayAndUntested, SHOTS_FROM } from "../../consensus/ledger/shots.ts";
 import type { NodeParts } from "../parts.ts";
 import { isHeard } from "./outlets.ts";
 
@@ -33,10 +33,14 @@ export function unansweredWarnings(parts: NodeParts): string[] {
 export const keptOffWarnings = (parts: NodeParts): string[] =>
   [...parts.replica.ledger.shots]
     .filter(([node, { staysOff }]) => staysOff && !isHeard(parts, node))
-    .map(
-      ([node]) =>
-        `an operator has switched ${node} off, and it stays off until: leasehold fence ${node} --on`,
-    );
+    .map(([node]) => {
+      const until = `until: leasehold fence ${node} --on`;
+      const away = isAwaited(parts, node) ? awayAndUntested(parts.replica.ledger, node) : [];
+      return away.length === 0
+        ? `an operator has switched ${node} off, and it stays off ${until}`
+        : `an operator has ordered ${node} off, but it may still run, because its outlets may feed ` +
+            `${away.join(" or ")}. They stay off ${until}`;
+    });
 
 /** An order runs on when its command is interrupted, and may wait a minute for its turn. */
 export const requestWarnings = ({ fencing }: NodeParts): string[] =>

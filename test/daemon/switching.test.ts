@@ -6,7 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { NodeId } from "../../consensus/core/types.ts";
-import { nodeId } from "../../consensus/core/types.ts";
+import { logIndex, nodeId } from "../../consensus/core/types.ts";
 import { OF_NODE } from "../../consensus/ledger/keys.ts";
 import { recordOf } from "../../consensus/ledger/outlets.ts";
 import { watchBystanders } from "../../daemon/fence/bystanders.ts";
@@ -18,6 +18,7 @@ import { INSPECT, outletsNow, untriedWarnings } from "../../daemon/fence/outlets
 import { testBySwitching } from "../../daemon/fence/outlettest.ts";
 import { shareFindings } from "../../daemon/fence/peerfindings.ts";
 import { switchOff, switchOn } from "../../daemon/fence/switching.ts";
+import { keptOffWarnings } from "../../daemon/fence/unanswered.ts";
 import { alpha, beta, document, gamma } from "../ledger/world.ts";
 import { hear, order, outlet, rack, TIMEOUT_MS } from "./rack.ts";
 
@@ -527,4 +528,16 @@ test("F3: an operator's order waits while a shot at its own node may be on its w
   const report = (_: string, text: string) => withdrawal.abort(new Error(text));
   const order = { parts, node: gamma, report, withdrawal: withdrawal.signal } as unknown as Switching;
   await assert.rejects(clearShot(order, [outlet]), /a shot at beta may be on its way/);
+});
+
+test("F3: a silent node is not called off while its outlets may feed another that is away", async (t) => {
+  const { ledger, boot } = await rack(t);
+  const parts = boot();
+  hear(parts, (node) => node === beta);
+  Object.assign(parts.replica, { arbitration: { peer: alpha, phase: "apart" } });
+  ledger.level = 4;
+  ledger.shots.set(alpha, { by: beta, id: "1", lasts: 1, staysOff: true, index: logIndex(1) });
+  assert.match(keptOffWarnings(parts).join(), /but it may still run, because its outlets may feed .*gamma/);
+  ledger.outlets = [recordOf(ledger.document, alpha, outlet, "proven")];
+  assert.match(keptOffWarnings(parts).join(), /^an operator has switched alpha off/);
 });
