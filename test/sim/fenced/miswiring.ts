@@ -1,8 +1,9 @@
 /** Runs in which two machines have exchanged their cables, perhaps after their tests have passed (F3, F10). */
 
-import { outletsOf, recordOf } from "../../../consensus/ledger/outlets.ts";
+import { findingOf, outletsOf, recordOf } from "../../../consensus/ledger/outlets.ts";
+import type { ReplicaEvent } from "../../../consensus/types.ts";
 import type { StrayFinding } from "../../../fencing/bystanders.ts";
-import { COMMIT_PATIENCE_MS } from "../../../fencing/succession.ts";
+import { COMMIT_PATIENCE_MS, type Order } from "../../../fencing/succession.ts";
 import { describeUnserved, unserved } from "../served.ts";
 import type { World } from "../world.ts";
 import { hardLeases, isolate, type Run, recordTests } from "./run.ts";
@@ -25,6 +26,19 @@ export function recordStray(world: World, by: string, { node, outlets, finding, 
     else world.timeline.after(RETRY_MS, propose);
   };
   propose();
+}
+
+/** The answer of a daemon that does not use one of the order's outlets, or null (F10). */
+export function refusalOf(
+  world: World,
+  by: string,
+  { id, node, action, outlets }: Order,
+): ReplicaEvent | null {
+  const { outlets: records, document } = world.node(by).daemon!.replica.ledger;
+  if (action === "on" || !outlets.some((each) => findingOf(records, document, node, each) === "wrong"))
+    return null;
+  const attempts = outlets.map((each) => ({ ...each, action, duration: 0, accepted: false, status: null }));
+  return { type: "powered", id, attempts, askedAt: null };
 }
 
 /** The judge in `rules.ts` reports each proof about a machine that runs. */

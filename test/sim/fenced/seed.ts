@@ -18,7 +18,7 @@ import { describeUnserved, unserved } from "../served.ts";
 import { type Climate, startWeather } from "../weather.ts";
 import { createWorld, type World } from "../world.ts";
 import { crossfire } from "./crossfire.ts";
-import { miswire, recordStray } from "./miswiring.ts";
+import { miswire, recordStray, refusalOf } from "./miswiring.ts";
 import { judged } from "./rules.ts";
 import { hardLeases, isolate, type Run, recordTests } from "./run.ts";
 import { drawFencedScene, relayOf } from "./scene.ts";
@@ -94,7 +94,9 @@ function build(seed: number, { sabotage, system, trace }: SeedOptions): Run {
   const mains: Scene["mains"] = {
     dark: (node) => switches.dark(node),
     stray: (by, found) => recordStray(world, by, found),
-    power: (asker, order) =>
+    power: (asker, order) => {
+      const refusal = refusalOf(world, asker.name, order);
+      if (refusal !== null) return asker.loop.arrive(() => asker.handle(refusal));
       switches.carryOut(
         { ...asker, handle: (event) => asker.handle(named(event)) },
         {
@@ -104,7 +106,8 @@ function build(seed: number, { sabotage, system, trace }: SeedOptions): Run {
             outlet,
           })),
         },
-      ),
+      );
+    },
   };
   const world: World = createWorld(
     { ...scene, mains },
