@@ -10,7 +10,7 @@
  *   from the guard    now TIME          its clock, in milliseconds
  *                     started PID [LIMIT SLACK]
  *                     confined PID      the guard cannot leave its cgroup
- *                     throttled         it shares a CPU quota with the job, and so kills earlier
+ *                     throttled         it shares a CPU quota or busy processors with the job, and so kills earlier
  *                     container ID PID  this client has Docker run that container
  *                     podman ID PID 0|1 this conmon of the job watches that container; 1 if a client waits
  *                     unit WORDS        a client waits for a unit of systemd

@@ -121,10 +121,19 @@ sub reap {
   }
   return 0;
 }
+# All else needs processor time that the job may be using up, and a search of /proc needs much of it.
+sub pause_job {
+  kill('STOP', -$job) if $job && !defined $code;
+  my @pids = grep { !is_scout($_) && !is_pause_of_podman($_) } children_of($$);
+  for (my $depth = 0; @pids && $depth < 20; $depth++) {
+    # A group of its own holds only the job, because nothing else knows of it.
+    kill('STOP', getpgrp($_) == $_ ? -$_ : $_) for @pids;
+    @pids = map { children_of($_) } @pids;
+  }
+}
 sub end_job {
   my ($began, $has_reported) = (now(), 0);
-  # The look needs processor time that the job may be using up.
-  kill('STOP', -$job) if $job && !defined $code;
+  pause_job();
   look_at_clients($began + 20, 1);
   end_scout();
   kill_cgroup($cgroup) if $cgroup;
@@ -269,6 +278,13 @@ if (!$unit_main || get('/proc/self/status') !~ /^Seccomp:\s*2/m) {
   setpriority(0, $job, 15) if $is_throttled && getpriority(0, $job) < 15;
 }
 report('throttled') if $is_throttled;
+# Without precedence, the guard waits for a processor as long as each busy worker does.
+my $processors = unpack('%32b*', pack('H*', get('/proc/self/status') =~ /^Cpus_allowed:\s*(\S+)/m && $1 =~ tr/,//dr));
+sub notice_crowd {
+  return if $is_throttled || getpriority(0, 0) == -20 || (get('/proc/loadavg') =~ m{(\d+)/})[0] <= 4 * $processors;
+  $is_throttled = 1;
+  report('throttled');
+}
 syswrite($opener, '.');
 # The kernel cuts a name at 15 characters.
 sub name_of {
@@ -287,6 +303,7 @@ while (($is_running = reap() || find_orphans() || start_stand_in($orders)) && !$
   my $is_young = now() < $young_until && !has_units();
   if ($is_young || now() >= $look_at) {
     my $began = now();
+    notice_crowd();
     look_at_clients(kill_at());
     send_scout($orders) if has_units();
     $look_at = now() + (now() - $began > 5 ? 500 : 50);

@@ -394,6 +394,21 @@ test("G13: compose up in the foreground is refused, also in a script", ON_X64, a
   assert.equal(await exit, 1);
 });
 
+test("G13: a guard without precedence kills early among busy workers", async () => {
+  const workers = "for i in 1 2 3 4 5 6; do timeout 20 sh -c 'while :; do :; done' & done; wait";
+  // With this margin, the early kill is due at once.
+  const script = `import { startJob } from "${new URL("../../cli/job/job.js", import.meta.url)}";
+    const { ended } = startJob({
+      command: ["sh", "-c", process.argv[1]], variables: {}, ofGuard: { EARLIER: "700000" }, timeLeft: () => 600000,
+      onConfined() {}, onLeftovers() {},
+    });
+    console.log((await ended).atDeadline);`;
+  const processor = /Cpus_allowed_list:\s*(\d+)/.exec(readFileSync("/proc/self/status", "utf8"))![1]!;
+  const plain = isRoot ? ["setpriv", "--bounding-set=-sys_nice"] : [];
+  const words = ["-c", processor, ...plain, process.execPath, "--input-type=module", "-e", script, workers];
+  assert.equal((await promisify(execFile)("taskset", words)).stdout, "true\n");
+});
+
 test("the exit code is kept if the job ends while its guard waits for an answer", async () => {
   let questions = 0;
   const unheard = () => {};
