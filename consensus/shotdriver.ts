@@ -70,12 +70,18 @@ export class ShotDriver {
     onAnswer(this.succession, answer, this.facts(now), now);
   }
 
-  /** Follows the record of a shot at this node. Returns whether it has proposed its end. */
+  /** Follows the shots that could hit this node. Returns whether it has proposed that it has outlived one. */
   outlive(now: Millis): boolean {
-    const { ownShot, ledger, tail, timing } = this.state;
-    const outlived = ownShot.consider(ledger, tail, timing().rho, now);
-    if (outlived !== null) this.requests.proposeOwn([outlived], now);
-    return outlived !== null;
+    const { ownShot, ledger, tail, session, timing } = this.state;
+    if (ledger.shots.size + tail.shots.length === 0) return false;
+    const { rho } = timing();
+    const own = ownShot.consider(ledger, tail, rho, now);
+    const outlived = [
+      ...(own === null ? [] : [own]),
+      ...ownShot.missed(ledger, session.incarnation, rho, now),
+    ];
+    for (const command of outlived) this.requests.proposeOwn([command], now);
+    return outlived.length > 0;
   }
 
   /** Does what is due. Returns false if it had nothing to look at, as on every idle node. */
@@ -191,6 +197,10 @@ export class ShotDriver {
       recordOf: (node) => ledger.shots.get(node),
       inTheWay: (node) => shotsInTheWay(ledger, session.node, node),
       reachOf: (node) => reachOf(ledger, node),
+      newcomers: (now) =>
+        this.heard(now).flatMap(({ node, incarnation }) =>
+          this.isNewcomer(node) ? { node, incarnation } : [],
+        ),
       newId: () => `${session.incarnation}.${++this.announcements}`,
     };
   }
@@ -204,7 +214,6 @@ export class ShotDriver {
       ...(ledger.level >= SHOTS_FROM ? { shots: this.shotFacts() } : { holdsFireUntil: this.mayBeShotUntil }),
       missed: this.missed(now),
       heard: () => this.heard(now),
-      newcomers: () => this.heard(now).filter(({ node }) => this.isNewcomer(node)),
       bystandersOf: (node) => this.bystandersOf(node, now),
       areProven: (node, outlets) =>
         outlets.every((each) => findingOf(ledger.outlets, ledger.document, node, each) === "proven"),

@@ -1,5 +1,6 @@
 /** A shot is announced in the ledger before it is fired, and must start soon after (F8). */
 import type { Millis, NodeId } from "../consensus/core/types.ts";
+import type { Exposed } from "../consensus/ledger/exposure.ts";
 import type { ShotCommand, ShotRecord } from "../consensus/ledger/shots.ts";
 
 export interface ShotFacts {
@@ -7,6 +8,8 @@ export interface ShotFacts {
   readonly recordOf: (node: NodeId) => ShotRecord | undefined;
   readonly inTheWay: (node: NodeId) => readonly NodeId[];
   readonly reachOf: (node: NodeId) => Millis;
+  /** The daemons that are heard and have yet to get a session. */
+  readonly newcomers: (now: Millis) => readonly Exposed[];
   /** Never the same twice on this node. */
   readonly newId: () => string;
 }
@@ -49,6 +52,8 @@ export function announce(
     ? Math.min(2 * before.window, LONGEST_WINDOW_MS)
     : (before?.window ?? FIRST_WINDOW_MS);
   const lasts = window + facts.reachOf(node);
-  const command = { type: "shot", node, by: facts.self, id: facts.newId(), lasts, staysOff } as const;
+  const newcomers = facts.newcomers(now);
+  const shot = { type: "shot", node, by: facts.self, id: facts.newId(), lasts, staysOff } as const;
+  const command = newcomers.length === 0 ? shot : { ...shot, newcomers };
   return { command, until: now + window, window, proposedAt: now };
 }

@@ -56,8 +56,6 @@ export interface SuccessionFacts {
   readonly heard: () => readonly Bystander[];
   /** By the ledger, each with the incarnation that was last heard. Null while the ledger records no shots. */
   readonly bystandersOf?: (node: NodeId) => readonly Bystander[] | null;
-  /** Those of `heard` that have yet to get a session, so that no record names them. */
-  readonly newcomers?: () => readonly Bystander[];
   /** Whether these outlets have passed `fence test --really`. */
   readonly areProven?: (node: NodeId, outlets: readonly Outlet[]) => boolean;
   /** Whether a shot at the node could hit a machine that is away already. */
@@ -120,8 +118,6 @@ interface Case {
   hasCrossed: boolean;
   /** As they were before the newest order, unless they have run since the answer to its query. */
   bystanders: readonly Bystander[];
-  /** Those of them that had no session. */
-  newcomers: readonly Bystander[];
   /** The outlets of an order had passed their test. A bystander's silence ends that pass. */
   wereProven: boolean;
   /** Those of them that are back with a new incarnation, while the outlets are read again. */
@@ -193,7 +189,6 @@ const caseOf = (target: Target, switched: readonly Outlet[], now: Millis): Case 
   acceptedAt: null,
   hasCrossed: false,
   bystanders: [],
-  newcomers: [],
   wereProven: false,
   returned: [],
 });
@@ -245,7 +240,6 @@ function noteStray(state: Succession, open: Case, facts: SuccessionFacts): void 
     if (open.acceptedAt !== null) state.strayFindings.push({ type: "stray", node, outlets, finding, hit });
   }
   open.bystanders = [];
-  open.newcomers = [];
   open.wereProven = false;
 }
 
@@ -301,7 +295,7 @@ function advance(state: Succession, open: Case, facts: SuccessionFacts, now: Mil
         return true;
       }
       open.bystanders = unheard(open.bystanders, facts.heard(), step.answeredAt).filter((each) =>
-        isAmong([...(facts.bystandersOf?.(node) ?? open.bystanders), ...open.newcomers], each),
+        isAmong(facts.bystandersOf?.(node) ?? open.bystanders, each),
       );
       if (now - step.askedAt <= COMMIT_PATIENCE_MS) return true;
       return now >= facts.validUntil || open.bystanders.length > 0 ? switchOn() : true;
@@ -357,7 +351,6 @@ function dueActs(state: Succession, open: Case, facts: SuccessionFacts, now: Mil
         const orders = order(state, open, { action, outlets, until: latest });
         if (orders.length === 0) return orders;
         open.wereProven ||= facts.areProven?.(target.node, outlets) === true;
-        open.newcomers = renewed(open.newcomers, facts.newcomers?.() ?? [], open);
         open.bystanders = bystandersNow(open, facts);
         return orders;
       };
@@ -381,13 +374,12 @@ function dueActs(state: Succession, open: Case, facts: SuccessionFacts, now: Mil
   }
 }
 
-/** An earlier order may have stopped one that is no longer heard. */
-const renewed = (earlier: readonly Bystander[], heard: readonly Bystander[], { target }: Case): Bystander[] =>
-  [...earlier.filter((each) => !isAmong(heard, each)), ...heard].filter(({ node }) => node !== target.node);
-
-function bystandersNow(open: Case, facts: SuccessionFacts): readonly Bystander[] {
-  const recorded = facts.bystandersOf?.(open.target.node);
-  return recorded ? renewed(open.newcomers, recorded, open) : renewed(open.bystanders, facts.heard(), open);
+function bystandersNow({ target, bystanders }: Case, facts: SuccessionFacts): readonly Bystander[] {
+  const recorded = facts.bystandersOf?.(target.node);
+  if (recorded) return recorded;
+  // An earlier order may have stopped one that is no longer heard.
+  const heard = facts.heard().filter(({ node }) => node !== target.node);
+  return [...bystanders.filter((each) => !isAmong(heard, each)), ...heard];
 }
 
 /** A bystander with a new incarnation may have had its power back by these outlets. */

@@ -93,9 +93,17 @@ export function requestToWire(c: RequestCommand): leasehold.v1.LedgerCommand.$Pr
     case "watchdog":
       return { watchdog: watchdogCommandToWire(c) };
     case "shot":
-      return { shot: { ...shotToWire(c.node, c), forced: c.forced === true } };
+      return {
+        shot: { ...shotToWire(c.node, { ...c, exposed: c.newcomers ?? [] }), forced: c.forced === true },
+      };
     case "shot-outlived":
-      return { shotOutlived: { node: c.node, index: toUint64(c.index, "a log index") } };
+      return {
+        shotOutlived: {
+          node: c.node,
+          index: toUint64(c.index, "a log index"),
+          ...(c.bystander && { bystander: c.bystander }),
+        },
+      };
     case "may-switch-on":
       return { maySwitchOn: name(c.node, "a node's name") };
     case "mounts":
@@ -184,13 +192,26 @@ export function requestFromWire(wire: leasehold.v1.LedgerCommand): RequestComman
     case "watchdog":
       return watchdogCommandFromWire(body(wire.watchdog));
     case "shot": {
-      const [node, { index: _, bystanders: __, wasUp: ___, ...shot }] = shotFromWire(body(wire.shot));
-      return { type: "shot", node, ...shot, ...(body(wire.shot).forced && { forced: true }) };
+      const [node, { index: _, bystanders: __, wasUp: ___, exposed: newcomers, ...shot }] = shotFromWire(
+        body(wire.shot),
+      );
+      return {
+        type: "shot",
+        node,
+        ...shot,
+        ...(newcomers && { newcomers }),
+        ...(body(wire.shot).forced && { forced: true }),
+      };
     }
     case "shotOutlived": {
-      const { node, index } = body(wire.shotOutlived);
+      const { node, index, bystander } = body(wire.shotOutlived);
       const at = logIndex(fromUint64(index, "a log index"));
-      return { type: "shot-outlived", node: nodeId(name(node, "a node's name")), index: at };
+      return {
+        type: "shot-outlived",
+        node: nodeId(name(node, "a node's name")),
+        index: at,
+        ...(bystander !== "" && { bystander: nodeId(name(bystander, "a node's name")) }),
+      };
     }
     case "maySwitchOn":
       return { type: "may-switch-on", node: nodeId(name(body(wire.maySwitchOn), "a node's name")) };

@@ -1,6 +1,7 @@
 /** Shots on record, and what is known of outlets: wire <-> core types. */
 
 import { logIndex, type NodeId, nodeId } from "../consensus/core/types.ts";
+import type { Exposed } from "../consensus/ledger/exposure.ts";
 import type { Finding, OutletRecord, TestTerms } from "../consensus/ledger/outlets.ts";
 import type { Reading } from "../consensus/ledger/readings.ts";
 import type { ShotRecord } from "../consensus/ledger/shots.ts";
@@ -20,6 +21,11 @@ const findings = enumeration<Finding>("finding about an outlet", {
 });
 const nodeOf = (text: string): NodeId => nodeId(name(text, "a node's name"));
 
+const exposedFromWire = (wire: leasehold.v1.LedgerShot.Exposed): Exposed => ({
+  node: nodeOf(wire.node),
+  incarnation: incarnation(fromUint64(wire.incarnation, "an incarnation")),
+});
+
 /** A command has no index yet. */
 export const shotToWire = (
   node: NodeId,
@@ -30,6 +36,7 @@ export const shotToWire = (
     staysOff,
     index,
     bystanders = [],
+    exposed = [],
     wasUp,
   }: Omit<ShotRecord, "index"> & { readonly index?: number },
 ): leasehold.v1.LedgerShot.$Properties => ({
@@ -40,6 +47,10 @@ export const shotToWire = (
   staysOff,
   index: toUint64(index ?? 0, "a log index"),
   bystanders: [...bystanders],
+  exposed: exposed.map((each) => ({
+    node: each.node,
+    incarnation: toUint64(each.incarnation, "an incarnation"),
+  })),
   ...(wasUp && { wasUp }),
 });
 
@@ -52,6 +63,9 @@ export const shotFromWire = (wire: leasehold.v1.LedgerShot): [NodeId, ShotRecord
     staysOff: wire.staysOff,
     index: logIndex(fromUint64(wire.index, "a log index")),
     ...(wire.bystanders.length > 0 && { bystanders: wire.bystanders.map(nodeOf) }),
+    ...(wire.exposed.length > 0 && {
+      exposed: wire.exposed.map((each) => exposedFromWire(each as leasehold.v1.LedgerShot.Exposed)),
+    }),
     ...(wire.wasUp && { wasUp: true }),
   },
 ];

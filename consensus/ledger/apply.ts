@@ -11,6 +11,7 @@ import { logIndex, term } from "../core/types.ts";
 import { acquire, lapse, yieldLease } from "./appleases.ts";
 import { configure } from "./configure.ts";
 import { describe } from "./describe.ts";
+import { spare } from "./exposure.ts";
 import { freeDisks } from "./freedisks.ts";
 import { hasEnded } from "./keys.ts";
 import { adopt, claim, grant, release, report } from "./leases.ts";
@@ -205,6 +206,8 @@ function applyOne(ledger: Ledger, at: EntryPosition, command: Command): LedgerEv
     case "reading":
       return recordReading(ledger, command);
     case "outlet":
+      // A test has watched its bystanders (F3).
+      if (command.finding === "proven") spare(ledger, command.node);
       return recordOutlet(ledger, command);
     case "watchdog":
       return recordWatchdog(ledger, at, command);

@@ -5,10 +5,11 @@ import { activeFault, forgetActive } from "./activemembers.ts";
 import { CAUSES_FROM } from "./causes.ts";
 import { mountsDisk, movedDisk, withDroppedDisks } from "./disks.ts";
 import { documentFault, factsOf } from "./document.ts";
+import { noteLoss } from "./exposure.ts";
 import { closeFormer, forgetTimings } from "./forget.ts";
 import { ROUNDS_FROM } from "./levels.ts";
 import { carriedInto } from "./outlets.ts";
-import { acceptsProof, groupSpecOf } from "./query.ts";
+import { acceptsProof, currentSession, groupSpecOf } from "./query.ts";
 import { putLease } from "./records.ts";
 import { type CommandOf, type EntryPosition, refuse } from "./refuse.ts";
 import { shapeOf } from "./resources.ts";
@@ -70,6 +71,9 @@ export function accept(
   for (const { name } of ledger.document?.nodes ?? []) {
     if (!document.nodes.some((node) => node.name === name)) ledger.retired.add(name);
   }
+  for (const { name } of ledger.document?.nodes ?? [])
+    if (!document.nodes.some((node) => node.name === name) && currentSession(ledger, name) === null)
+      noteLoss(ledger, name);
   keepProofs(ledger);
   const before = { document: ledger.document };
   ledger.document = document;

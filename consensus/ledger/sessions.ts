@@ -3,6 +3,7 @@
 import type { LogIndex, NodeId } from "../core/types.ts";
 import { recordActive } from "./activemembers.ts";
 import { isDisk } from "./disks.ts";
+import { noteLoss, noteOpening } from "./exposure.ts";
 import { dropClaims, forgetTimings } from "./forget.ts";
 import { recordDisks } from "./knowndisks.ts";
 import { ROUNDS_FROM } from "./levels.ts";
@@ -22,7 +23,7 @@ import {
 } from "./query.ts";
 import { putLease } from "./records.ts";
 import { type CommandOf, type EntryPosition, liveOr, nameOf, refuse } from "./refuse.ts";
-import { excuseBystander, noteLostBystander } from "./shots.ts";
+import { excuseBystander } from "./shots.ts";
 import { contradiction, describeContradiction, recordStart } from "./stores.ts";
 import { leavesDisk } from "./ties.ts";
 import type { GroupSpec, ProofKind } from "./types.ts";
@@ -67,6 +68,7 @@ export function open(ledger: Ledger, at: EntryPosition, command: CommandOf<"open
   if (against !== null)
     return refuse(command, "store-contradicted", `${id.node}: ${describeContradiction(against)}.`);
   if (generation !== "") recordStart(ledger, at, id.node, start);
+  noteOpening(ledger, id, command.bootId);
   putSession(ledger, { id, bootId: command.bootId, openedAt: at.index, ready: null, suspect: null });
   ledger.readings = ledger.readings.filter(
     ({ node, bootId }) => node !== id.node || bootId === command.bootId,
@@ -211,9 +213,11 @@ export function expire(ledger: Ledger, at: EntryPosition, command: CommandOf<"ex
   const ending = [...ledger.sessions.values()]
     .filter((r) => r.id.node === record.id.node && compareSessions(r.id, record.id) <= 0)
     .sort((a, b) => compareSessions(b.id, a.id));
+  // A newer session has had its own judgement.
+  if (sameSession(currentSession(ledger, record.id.node)?.id ?? null, record.id))
+    noteLoss(ledger, record.id.node);
   // The session never reopens (N5). It was live, so `ended` only grows.
   ledger.ended.set(record.id.node, record.id);
-  noteLostBystander(ledger, record.id.node);
   const events: LedgerEvent[] = [];
   for (const session of ending) {
     ledger.sessions.delete(sessionKey(session.id));

@@ -1,9 +1,10 @@
 /** Shots on record: which voters may be without power because of an order of ours (F8). */
 import type { LogIndex, Millis, NodeId } from "../core/types.ts";
-import { findingOf, isDoubt, withoutPasses } from "./outlets.ts";
+import { type Exposed, exposureOf, noteOutlived, spare, withExposed } from "./exposure.ts";
+import { findingOf, isDoubt } from "./outlets.ts";
 import { currentSession, nodeSpecOf } from "./query.ts";
 import { type EntryPosition, refuse } from "./refuse.ts";
-import type { ClusterDocument, Lease, Ledger, LedgerEvent } from "./types.ts";
+import type { ClusterDocument, Ledger, LedgerEvent } from "./types.ts";
 
 /** From this level on, the ledger has shots and what is known of outlets. */
 export const SHOTS_FROM = 4;
@@ -19,24 +20,34 @@ export interface ShotRecord {
   readonly index: LogIndex;
   /** The nodes that one of these shots may have hit instead (F3). Absent if there is none. */
   readonly bystanders?: readonly NodeId[];
+  /** Those of them that ran then, until each has outlived the shot (F10). Absent if there is none. */
+  readonly exposed?: readonly Exposed[];
   /** The node was up at an operator's order to stay off, so its silence since then speaks for its outlets. */
   readonly wasUp?: true;
 }
 
 export type ShotCommand =
-  /** `forced`: an operator fires whatever is in the way, so the record is never refused for that. */
-  | ({ readonly type: "shot"; readonly node: NodeId; readonly forced?: true } & Omit<
-      ShotRecord,
-      "index" | "bystanders" | "wasUp"
-    >)
-  /** The node has outlived its record at `index`. */
-  | { readonly type: "shot-outlived"; readonly node: NodeId; readonly index: LogIndex }
+  | ({
+      readonly type: "shot";
+      readonly node: NodeId;
+      /** An operator fires whatever is in the way, so the record is never refused for that. */
+      readonly forced?: true;
+      /** The daemons that are heard without a session. */
+      readonly newcomers?: readonly Exposed[];
+    } & Omit<ShotRecord, "index" | "bystanders" | "exposed" | "wasUp">)
+  /** The node, or else its `bystander`, has outlived the record at `index`. */
+  | {
+      readonly type: "shot-outlived";
+      readonly node: NodeId;
+      readonly index: LogIndex;
+      readonly bystander?: NodeId;
+    }
   /** An operator no longer wants the machine to stay off. */
   | { readonly type: "may-switch-on"; readonly node: NodeId };
 
 export type ShotEvent =
   | { readonly type: "shot-announced"; readonly node: NodeId; readonly by: NodeId }
-  | { readonly type: "shot-outlived"; readonly node: NodeId }
+  | { readonly type: "shot-outlived"; readonly node: NodeId; readonly bystander?: NodeId }
   | { readonly type: "may-switch-on"; readonly node: NodeId };
 
 /** The longest time from the start of an off order for the node until its device has acted. */
@@ -137,7 +148,11 @@ export const describeUntested = (target: NodeId, others: readonly NodeId[]): str
 export const withBystanders = (
   { bystanders: _, ...shot }: ShotRecord,
   bystanders: readonly NodeId[],
-): ShotRecord => (bystanders.length === 0 ? shot : { ...shot, bystanders });
+): ShotRecord =>
+  withExposed(
+    bystanders.length === 0 ? shot : { ...shot, bystanders },
+    shot.exposed?.filter(({ node }) => bystanders.includes(node)) ?? [],
+  );
 
 /** The node shuts down in order, so its silence says nothing about a shot, unless a BMC has pressed its button. */
 export function excuseBystander(ledger: Ledger, node: NodeId): void {
@@ -153,31 +168,21 @@ export function excuseBystander(ledger: Ledger, node: NodeId): void {
       );
 }
 
-/** Whether the daemon that has the node's session ran before `index` too. */
-function hasRunSince(ledger: Ledger, node: NodeId, index: LogIndex): boolean {
-  const session = currentSession(ledger, node);
-  if (session === null || session.suspect !== null) return false;
-  return session.openedAt < index || ledger.ended.get(node)?.incarnation === session.id.incarnation;
-}
-
-function endPassesOf(ledger: Ledger, nodes: readonly NodeId[]): void {
-  ledger.outlets = withoutPasses(ledger.outlets, ({ node }) => nodes.includes(node));
-}
-
-/** The node has fallen silent before a shot at a lost holder has given its proof. That shot may have hit it (F10). */
-export function noteLostBystander(ledger: Ledger, node: NodeId): void {
-  if (ledger.shots.has(node)) return;
-  for (const [target, { bystanders }] of ledger.shots) {
-    const isAwaited = ({ state, holder }: Lease): boolean => state === "orphaned" && holder?.node === target;
-    if (bystanders?.includes(node) && [...ledger.leases.values()].some(isAwaited))
-      endPassesOf(ledger, [target, node]);
-  }
-}
-
-/** A shot that its target has outlived, and a bystander has not, speaks against the passes of both (F10). */
-function endPassesIfAstray(ledger: Ledger, target: NodeId, { bystanders = [], index }: ShotRecord): void {
-  const hit = bystanders.filter((name) => !ledger.shots.has(name) && !hasRunSince(ledger, name, index));
-  if (hit.length > 0 && hasRunSince(ledger, target, index)) endPassesOf(ledger, [target, ...hit]);
+/** The record of a further shot keeps what the earlier ones have left open. */
+function exposedBy(
+  ledger: Ledger,
+  { node, newcomers = [] }: Extract<ShotCommand, { type: "shot" }>,
+): Exposed[] {
+  const before = ledger.shots.get(node);
+  return (ledger.document?.nodes ?? []).flatMap(({ name }) => {
+    if (name === node) return [];
+    const session = currentSession(ledger, name);
+    const running =
+      session === null
+        ? newcomers.find((each) => each.node === name)
+        : isUp(ledger, name) && { node: name, incarnation: session.id.incarnation };
+    return (before && exposureOf(before, name)) || running || [];
+  });
 }
 
 export function applyShot(ledger: Ledger, at: EntryPosition, command: ShotCommand): LedgerEvent[] {
@@ -193,23 +198,36 @@ export function applyShot(ledger: Ledger, at: EntryPosition, command: ShotComman
       if (others.length > 0) return refuse(command, "voter-needed", `${describeInTheWay(node, others)}.`);
       const lasts = Math.max(command.lasts, before?.lasts ?? 0);
       const staysOff = command.staysOff || before?.staysOff === true;
+      const exposed = exposedBy(ledger, command);
       const bystanders = (ledger.document?.nodes ?? [])
         .map(({ name }) => name)
         .filter((name) => name !== node)
         .filter(
           (name) =>
-            isUp(ledger, name) || mayBeSwapped(ledger, node, name) || before?.bystanders?.includes(name),
+            exposed.some((each) => each.node === name) ||
+            mayBeSwapped(ledger, node, name) ||
+            before?.bystanders?.includes(name),
         );
       const wasUp = before?.wasUp ?? (command.staysOff && isUp(ledger, node));
       ledger.shots.set(
         node,
-        withBystanders({ by, id, lasts, staysOff, index: at.index, ...(wasUp && { wasUp }) }, bystanders),
+        withBystanders(
+          { by, id, lasts, staysOff, index: at.index, exposed, ...(wasUp && { wasUp }) },
+          bystanders,
+        ),
       );
       return [{ type: "shot-announced", node, by }];
     }
     case "shot-outlived":
       if (before?.index !== command.index) return refuse(command, "duplicate", "The record has changed.");
-      endPassesIfAstray(ledger, node, before);
+      if (command.bystander !== undefined) {
+        const { bystander } = command;
+        if (exposureOf(before, bystander) === undefined)
+          return refuse(command, "duplicate", "That is known.");
+        spare(ledger, node, bystander);
+        return [{ type: "shot-outlived", node, bystander }];
+      }
+      noteOutlived(ledger, node, before);
       ledger.shots.delete(node);
       return [{ type: "shot-outlived", node }];
     case "may-switch-on": {
@@ -226,6 +244,7 @@ export function describeShot(event: ShotEvent): string {
     case "shot-announced":
       return `${event.by} is about to switch ${event.node} off.`;
     case "shot-outlived":
+      if (event.bystander !== undefined) return `The shot at ${event.node} has not hit ${event.bystander}.`;
       return `${event.node} runs, and no shot at it is on its way.`;
     case "may-switch-on":
       return `${event.node} may be switched on again.`;

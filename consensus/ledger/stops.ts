@@ -3,9 +3,10 @@
  * end at once, and their groups become free if they accept that kind of proof.
  */
 import { forgetActive } from "./activemembers.ts";
+import { noteLoss, spare } from "./exposure.ts";
 import { dropClaims, forgetTimings } from "./forget.ts";
 import { afterHolder, endPromises } from "./promises.ts";
-import { acceptedFor, acceptsProof, groupSpecOf, nodeSpecOf } from "./query.ts";
+import { acceptedFor, acceptsProof, currentSession, groupSpecOf, nodeSpecOf } from "./query.ts";
 import { putLease } from "./records.ts";
 import { type CommandOf, type EntryPosition, refuse } from "./refuse.ts";
 import { SHOTS_FROM } from "./shots.ts";
@@ -66,6 +67,10 @@ export function proveStop(
     return refuse(command, "duplicate", `${node} is known to have stopped already.`);
   }
   if (shot !== undefined) ledger.shots.set(node, { ...shot, staysOff: true });
+  // That proof has waited for its bystanders (F3).
+  if (kind === "fenced") spare(ledger, node);
+  const current = currentSession(ledger, node);
+  if (current !== null && covered(current.id)) noteLoss(ledger, node);
   ending.sort(compareSessions);
   for (const id of ending) ledger.sessions.delete(sessionKey(id));
   const newest = ending.at(-1);

@@ -1983,6 +1983,9 @@ export namespace leasehold {
                 /** ShotOutlived index. */
                 index: Long;
 
+                /** ShotOutlived bystander. */
+                bystander: string;
+
                 /**
                  * Creates a new ShotOutlived instance using the specified properties.
                  * @param [properties] Properties to set
@@ -2041,6 +2044,9 @@ export namespace leasehold {
 
                     /** ShotOutlived index */
                     index?: Long;
+
+                    /** ShotOutlived bystander */
+                    bystander?: string;
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];
@@ -6182,6 +6188,9 @@ export namespace leasehold {
             /** LedgerShot wasUp. */
             wasUp: boolean;
 
+            /** LedgerShot exposed. */
+            exposed: leasehold.v1.LedgerShot.Exposed[];
+
             /**
              * Creates a new LedgerShot instance using the specified properties.
              * @param [properties] Properties to set
@@ -6262,12 +6271,107 @@ export namespace leasehold {
                 /** LedgerShot wasUp */
                 wasUp?: boolean;
 
+                /** LedgerShot exposed */
+                exposed?: leasehold.v1.LedgerShot.Exposed.$Properties[];
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
 
             /** Shape of a LedgerShot. */
             type $Shape = leasehold.v1.LedgerShot.$Properties;
+
+            /**
+             * Properties of an Exposed.
+             * @deprecated Use leasehold.v1.LedgerShot.Exposed.$Properties instead.
+             */
+            interface IExposed extends leasehold.v1.LedgerShot.Exposed.$Properties {
+            }
+
+            /** Represents an Exposed. */
+            class Exposed {
+
+                /**
+                 * Constructs a new Exposed.
+                 * @param [properties] Properties to set
+                 */
+                constructor(properties?: leasehold.v1.LedgerShot.Exposed.$Properties);
+
+                /** Unknown fields preserved while decoding when enabled */
+                $unknowns?: Uint8Array[];
+
+                /** Exposed node. */
+                node: string;
+
+                /** Exposed incarnation. */
+                incarnation: Long;
+
+                /**
+                 * Creates a new Exposed instance using the specified properties.
+                 * @param [properties] Properties to set
+                 * @returns Exposed instance
+                 */
+                static create(properties: leasehold.v1.LedgerShot.Exposed.$Shape): leasehold.v1.LedgerShot.Exposed & leasehold.v1.LedgerShot.Exposed.$Shape;
+                static create(properties?: leasehold.v1.LedgerShot.Exposed.$Properties): leasehold.v1.LedgerShot.Exposed;
+
+                /**
+                 * Encodes the specified Exposed message. Does not implicitly {@link leasehold.v1.LedgerShot.Exposed.verify|verify} messages.
+                 * @param message Exposed message or plain object to encode
+                 * @param [writer] Writer to encode to
+                 * @returns Writer
+                 */
+                static encode(message: leasehold.v1.LedgerShot.Exposed.$Properties, writer?: $protobuf.Writer): $protobuf.Writer;
+
+                /**
+                 * Decodes an Exposed message from the specified reader or buffer.
+                 * @param reader Reader or buffer to decode from
+                 * @param [length] Message length if known beforehand
+                 * @returns {leasehold.v1.LedgerShot.Exposed & leasehold.v1.LedgerShot.Exposed.$Shape} Exposed
+                 * @throws {Error} If the payload is not a reader or valid buffer
+                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 */
+                static decode(reader: ($protobuf.Reader|Uint8Array), length?: number): leasehold.v1.LedgerShot.Exposed & leasehold.v1.LedgerShot.Exposed.$Shape;
+
+                /**
+                 * Creates an Exposed message from a plain object. Also converts values to their respective internal types.
+                 * @param object Plain object
+                 * @returns Exposed
+                 */
+                static fromObject(object: { [k: string]: any }): leasehold.v1.LedgerShot.Exposed;
+
+                /**
+                 * Creates a plain object from an Exposed message. Also converts values to other types if specified.
+                 * @param message Exposed
+                 * @param [options] Conversion options
+                 * @returns Plain object
+                 */
+                static toObject(message: leasehold.v1.LedgerShot.Exposed, options?: $protobuf.IConversionOptions): { [k: string]: any };
+
+                /**
+                 * Converts this Exposed to JSON.
+                 * @returns JSON object
+                 */
+                toJSON(): { [k: string]: any };
+            }
+
+            namespace Exposed {
+
+                /** Properties of an Exposed. */
+                interface $Properties {
+
+                    /** Exposed node */
+                    node?: string;
+
+                    /** Exposed incarnation */
+                    incarnation?: Long;
+
+                    /** Unknown fields preserved while decoding when enabled */
+                    $unknowns?: Uint8Array[];
+                }
+
+                /** Shape of an Exposed. */
+                type $Shape = leasehold.v1.LedgerShot.Exposed.$Properties;
+            }
         }
 
         /** LedgerFinding enum. */

@@ -5750,6 +5750,7 @@ export const leasehold = $root.leasehold = (() => {
                  * @typedef {Object} leasehold.v1.LedgerCommand.ShotOutlived.$Properties
                  * @property {string} [node] ShotOutlived node
                  * @property {Long} [index] ShotOutlived index
+                 * @property {string} [bystander] ShotOutlived bystander
                  * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
                  */
 
@@ -5798,6 +5799,14 @@ export const leasehold = $root.leasehold = (() => {
                 ShotOutlived.prototype.index = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
 
                 /**
+                 * ShotOutlived bystander.
+                 * @member {string} bystander
+                 * @memberof leasehold.v1.LedgerCommand.ShotOutlived
+                 * @instance
+                 */
+                ShotOutlived.prototype.bystander = "";
+
+                /**
                  * Creates a new ShotOutlived instance using the specified properties.
                  * @function create
                  * @memberof leasehold.v1.LedgerCommand.ShotOutlived
@@ -5833,6 +5842,8 @@ export const leasehold = $root.leasehold = (() => {
                         writer.uint32(/* id 1, wireType 2 =*/10).string(message.node);
                     if (message.index != null && $Object.hasOwnProperty.call(message, "index") && (typeof message.index === "object" ? message.index.low || message.index.high : message.index !== 0))
                         writer.uint32(/* id 2, wireType 0 =*/16).uint64(message.index);
+                    if (message.bystander != null && $Object.hasOwnProperty.call(message, "bystander") && message.bystander !== "")
+                        writer.uint32(/* id 3, wireType 2 =*/26).string(message.bystander);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -5895,6 +5906,15 @@ export const leasehold = $root.leasehold = (() => {
                                     delete message.index;
                                 continue;
                             }
+                        case 3: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.bystander = value;
+                                else
+                                    delete message.bystander;
+                                continue;
+                            }
                         }
                         reader.skipType(wireType, _depth, tag);
                         if (!reader.discardUnknown) {
@@ -5943,6 +5963,9 @@ export const leasehold = $root.leasehold = (() => {
                                 message.index = object.index;
                             else if (typeof object.index === "object")
                                 message.index = new $util.LongBits(object.index.low >>> 0, object.index.high >>> 0).toNumber(true);
+                    if (object.bystander != null)
+                        if (typeof object.bystander !== "string" || object.bystander.length)
+                            message.bystander = $String(object.bystander);
                     return message;
                 };
 
@@ -5970,6 +5993,7 @@ export const leasehold = $root.leasehold = (() => {
                             object.index = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
                         } else
                             object.index = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                        object.bystander = "";
                     }
                     if (message.node != null && $Object.hasOwnProperty.call(message, "node"))
                         object.node = message.node;
@@ -5980,6 +6004,8 @@ export const leasehold = $root.leasehold = (() => {
                             object.index = options.longs === $String ? $String(message.index) : message.index;
                         else
                             object.index = options.longs === $String ? $util.Long.prototype.toString.call(message.index) : options.longs === $Number ? new $util.LongBits(message.index.low >>> 0, message.index.high >>> 0).toNumber(true) : message.index;
+                    if (message.bystander != null && $Object.hasOwnProperty.call(message, "bystander"))
+                        object.bystander = message.bystander;
                     return object;
                 };
 
@@ -18121,6 +18147,7 @@ export const leasehold = $root.leasehold = (() => {
              * @property {boolean} [forced] LedgerShot forced
              * @property {Array.<string>} [bystanders] LedgerShot bystanders
              * @property {boolean} [wasUp] LedgerShot wasUp
+             * @property {Array.<leasehold.v1.LedgerShot.Exposed.$Properties>} [exposed] LedgerShot exposed
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -18147,6 +18174,7 @@ export const leasehold = $root.leasehold = (() => {
              */
             const LedgerShot = function (properties) {
                 this.bystanders = [];
+                this.exposed = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -18226,6 +18254,14 @@ export const leasehold = $root.leasehold = (() => {
             LedgerShot.prototype.wasUp = false;
 
             /**
+             * LedgerShot exposed.
+             * @member {Array.<leasehold.v1.LedgerShot.Exposed>} exposed
+             * @memberof leasehold.v1.LedgerShot
+             * @instance
+             */
+            LedgerShot.prototype.exposed = $util.emptyArray;
+
+            /**
              * Creates a new LedgerShot instance using the specified properties.
              * @function create
              * @memberof leasehold.v1.LedgerShot
@@ -18276,6 +18312,9 @@ export const leasehold = $root.leasehold = (() => {
                         writer.uint32(/* id 8, wireType 2 =*/66).string(message.bystanders[i]);
                 if (message.wasUp != null && $Object.hasOwnProperty.call(message, "wasUp") && message.wasUp !== false)
                     writer.uint32(/* id 9, wireType 0 =*/72).bool(message.wasUp);
+                if (message.exposed != null && message.exposed.length)
+                    for (let i = 0; i < message.exposed.length; ++i)
+                        $root.leasehold.v1.LedgerShot.Exposed.encode(message.exposed[i], writer.uint32(/* id 10, wireType 2 =*/82).fork(), _depth + 1).ldelim();
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -18400,6 +18439,14 @@ export const leasehold = $root.leasehold = (() => {
                                 delete message.wasUp;
                             continue;
                         }
+                    case 10: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.exposed && message.exposed.length))
+                                message.exposed = [];
+                            message.exposed.push($root.leasehold.v1.LedgerShot.Exposed.decode(reader, reader.size(), $undefined, _depth + 1));
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -18473,6 +18520,16 @@ export const leasehold = $root.leasehold = (() => {
                 if (object.wasUp != null)
                     if (object.wasUp)
                         message.wasUp = $Boolean(object.wasUp);
+                if (object.exposed) {
+                    if (!$Array.isArray(object.exposed))
+                        throw $TypeError(".leasehold.v1.LedgerShot.exposed: array expected");
+                    message.exposed = $Array(object.exposed.length);
+                    for (let i = 0; i < object.exposed.length; ++i) {
+                        if (!$util.isObject(object.exposed[i]))
+                            throw $TypeError(".leasehold.v1.LedgerShot.exposed: object expected");
+                        message.exposed[i] = $root.leasehold.v1.LedgerShot.Exposed.fromObject(object.exposed[i], _depth + 1);
+                    }
+                }
                 return message;
             };
 
@@ -18493,8 +18550,10 @@ export const leasehold = $root.leasehold = (() => {
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let object = {};
-                if (options.arrays || options.defaults)
+                if (options.arrays || options.defaults) {
                     object.bystanders = [];
+                    object.exposed = [];
+                }
                 if (options.defaults) {
                     object.node = "";
                     object.by = "";
@@ -18535,6 +18594,11 @@ export const leasehold = $root.leasehold = (() => {
                 }
                 if (message.wasUp != null && $Object.hasOwnProperty.call(message, "wasUp"))
                     object.wasUp = message.wasUp;
+                if (message.exposed && message.exposed.length) {
+                    object.exposed = $Array(message.exposed.length);
+                    for (let j = 0; j < message.exposed.length; ++j)
+                        object.exposed[j] = $root.leasehold.v1.LedgerShot.Exposed.toObject(message.exposed[j], options, _depth + 1);
+                }
                 return object;
             };
 
@@ -18548,6 +18612,260 @@ export const leasehold = $root.leasehold = (() => {
             LedgerShot.prototype.toJSON = function() {
                 return LedgerShot.toObject(this, $protobuf.util.toJSONOptions);
             };
+
+            LedgerShot.Exposed = (function() {
+
+                /**
+                 * Properties of an Exposed.
+                 * @typedef {Object} leasehold.v1.LedgerShot.Exposed.$Properties
+                 * @property {string} [node] Exposed node
+                 * @property {Long} [incarnation] Exposed incarnation
+                 * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+                 */
+
+                /**
+                 * Properties of an Exposed.
+                 * @memberof leasehold.v1.LedgerShot
+                 * @interface IExposed
+                 * @augments leasehold.v1.LedgerShot.Exposed.$Properties
+                 * @deprecated Use leasehold.v1.LedgerShot.Exposed.$Properties instead.
+                 */
+
+                /**
+                 * Shape of an Exposed.
+                 * @typedef {leasehold.v1.LedgerShot.Exposed.$Properties} leasehold.v1.LedgerShot.Exposed.$Shape
+                 */
+
+                /**
+                 * Constructs a new Exposed.
+                 * @memberof leasehold.v1.LedgerShot
+                 * @classdesc Represents an Exposed.
+                 * @constructor
+                 * @param {leasehold.v1.LedgerShot.Exposed.$Properties=} [properties] Properties to set
+                 * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
+                 */
+                const Exposed = function (properties) {
+                    if (properties)
+                        for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
+                            if (properties[keys[i]] != null && keys[i] !== "__proto__")
+                                this[keys[i]] = properties[keys[i]];
+                };
+
+                /**
+                 * Exposed node.
+                 * @member {string} node
+                 * @memberof leasehold.v1.LedgerShot.Exposed
+                 * @instance
+                 */
+                Exposed.prototype.node = "";
+
+                /**
+                 * Exposed incarnation.
+                 * @member {Long} incarnation
+                 * @memberof leasehold.v1.LedgerShot.Exposed
+                 * @instance
+                 */
+                Exposed.prototype.incarnation = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+
+                /**
+                 * Creates a new Exposed instance using the specified properties.
+                 * @function create
+                 * @memberof leasehold.v1.LedgerShot.Exposed
+                 * @static
+                 * @param {leasehold.v1.LedgerShot.Exposed.$Properties=} [properties] Properties to set
+                 * @returns {leasehold.v1.LedgerShot.Exposed} Exposed instance
+                 * @type {{
+                 *   (properties: leasehold.v1.LedgerShot.Exposed.$Shape): leasehold.v1.LedgerShot.Exposed & leasehold.v1.LedgerShot.Exposed.$Shape;
+                 *   (properties?: leasehold.v1.LedgerShot.Exposed.$Properties): leasehold.v1.LedgerShot.Exposed;
+                 * }}
+                 */
+                Exposed.create = function(properties) {
+                    return new Exposed(properties);
+                };
+
+                /**
+                 * Encodes the specified Exposed message. Does not implicitly {@link leasehold.v1.LedgerShot.Exposed.verify|verify} messages.
+                 * @function encode
+                 * @memberof leasehold.v1.LedgerShot.Exposed
+                 * @static
+                 * @param {leasehold.v1.LedgerShot.Exposed.$Properties} message Exposed message or plain object to encode
+                 * @param {$protobuf.Writer} [writer] Writer to encode to
+                 * @returns {$protobuf.Writer} Writer
+                 */
+                Exposed.encode = function (message, writer, _depth) {
+                    if (!writer)
+                        writer = $Writer.create();
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    if (message.node != null && $Object.hasOwnProperty.call(message, "node") && message.node !== "")
+                        writer.uint32(/* id 1, wireType 2 =*/10).string(message.node);
+                    if (message.incarnation != null && $Object.hasOwnProperty.call(message, "incarnation") && (typeof message.incarnation === "object" ? message.incarnation.low || message.incarnation.high : message.incarnation !== 0))
+                        writer.uint32(/* id 2, wireType 0 =*/16).uint64(message.incarnation);
+                    if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
+                        for (let i = 0; i < message.$unknowns.length; ++i)
+                            writer.raw(message.$unknowns[i]);
+                    return writer;
+                };
+
+                /**
+                 * Decodes an Exposed message from the specified reader or buffer.
+                 * @function decode
+                 * @memberof leasehold.v1.LedgerShot.Exposed
+                 * @static
+                 * @param {$protobuf.Reader|Uint8Array} reader Reader or buffer to decode from
+                 * @param {number} [length] Message length if known beforehand
+                 * @returns {leasehold.v1.LedgerShot.Exposed & leasehold.v1.LedgerShot.Exposed.$Shape} Exposed
+                 * @throws {Error} If the payload is not a reader or valid buffer
+                 * @throws {$protobuf.util.ProtocolError} If required fields are missing
+                 */
+                Exposed.decode = function (reader, length, _end, _depth, _target) {
+                    if (!(reader instanceof $Reader))
+                        reader = $Reader.create(reader);
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $Reader.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let end, message, value;
+                    if (length === $undefined)
+                        end = reader.len;
+                    else {
+                        end = reader.pos + length;
+                        if (end > reader.len)
+                            throw $RangeError("index out of range");
+                        length = reader.len;
+                        reader.len = end;
+                    }
+                    message = _target || new $root.leasehold.v1.LedgerShot.Exposed();
+                    while (reader.pos < end) {
+                        let start = reader.pos;
+                        let tag = reader.tag();
+                        if (tag === _end) {
+                            _end = $undefined;
+                            break;
+                        }
+                        let wireType = tag & 7;
+                        switch (tag >>>= 3) {
+                        case 1: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.node = value;
+                                else
+                                    delete message.node;
+                                continue;
+                            }
+                        case 2: {
+                                if (wireType !== 0)
+                                    break;
+                                if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                    message.incarnation = value;
+                                else
+                                    delete message.incarnation;
+                                continue;
+                            }
+                        }
+                        reader.skipType(wireType, _depth, tag);
+                        if (!reader.discardUnknown) {
+                            $util.makeProp(message, "$unknowns", false);
+                            (message.$unknowns || (message.$unknowns = [])).push(reader.raw(start, reader.pos));
+                        }
+                    }
+                    if (length !== $undefined) {
+                        if (reader.pos !== end)
+                            throw $RangeError("index out of range");
+                        reader.len = length;
+                    }
+                    if (_end !== $undefined)
+                        throw $Error("missing end group");
+                    return message;
+                };
+
+                /**
+                 * Creates an Exposed message from a plain object. Also converts values to their respective internal types.
+                 * @function fromObject
+                 * @memberof leasehold.v1.LedgerShot.Exposed
+                 * @static
+                 * @param {Object.<string,*>} object Plain object
+                 * @returns {leasehold.v1.LedgerShot.Exposed} Exposed
+                 */
+                Exposed.fromObject = function (object, _depth) {
+                    if (object instanceof $root.leasehold.v1.LedgerShot.Exposed)
+                        return object;
+                    if (!$util.isObject(object))
+                        throw $TypeError(".leasehold.v1.LedgerShot.Exposed: object expected");
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let message = new $root.leasehold.v1.LedgerShot.Exposed();
+                    if (object.node != null)
+                        if (typeof object.node !== "string" || object.node.length)
+                            message.node = $String(object.node);
+                    if (object.incarnation != null)
+                        if (typeof object.incarnation === "object" ? object.incarnation.low || object.incarnation.high : $Number(object.incarnation) !== 0)
+                            if ($util.Long)
+                                message.incarnation = $util.Long.fromValue(object.incarnation, true);
+                            else if (typeof object.incarnation === "string")
+                                message.incarnation = $parseInt(object.incarnation, 10);
+                            else if (typeof object.incarnation === "number")
+                                message.incarnation = object.incarnation;
+                            else if (typeof object.incarnation === "object")
+                                message.incarnation = new $util.LongBits(object.incarnation.low >>> 0, object.incarnation.high >>> 0).toNumber(true);
+                    return message;
+                };
+
+                /**
+                 * Creates a plain object from an Exposed message. Also converts values to other types if specified.
+                 * @function toObject
+                 * @memberof leasehold.v1.LedgerShot.Exposed
+                 * @static
+                 * @param {leasehold.v1.LedgerShot.Exposed} message Exposed
+                 * @param {$protobuf.IConversionOptions} [options] Conversion options
+                 * @returns {Object.<string,*>} Plain object
+                 */
+                Exposed.toObject = function (message, options, _depth) {
+                    if (!options)
+                        options = {};
+                    if (_depth === $undefined)
+                        _depth = 0;
+                    if (_depth > $util.recursionLimit)
+                        throw $Error("max depth exceeded");
+                    let object = {};
+                    if (options.defaults) {
+                        object.node = "";
+                        if ($util.Long) {
+                            let long = new $util.Long(0, 0, true);
+                            object.incarnation = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                        } else
+                            object.incarnation = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
+                    }
+                    if (message.node != null && $Object.hasOwnProperty.call(message, "node"))
+                        object.node = message.node;
+                    if (message.incarnation != null && $Object.hasOwnProperty.call(message, "incarnation"))
+                        if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                            object.incarnation = typeof message.incarnation === "number" ? $BigInt(message.incarnation) : $util.Long.fromBits(message.incarnation.low >>> 0, message.incarnation.high >>> 0, true).toBigInt();
+                        else if (typeof message.incarnation === "number")
+                            object.incarnation = options.longs === $String ? $String(message.incarnation) : message.incarnation;
+                        else
+                            object.incarnation = options.longs === $String ? $util.Long.prototype.toString.call(message.incarnation) : options.longs === $Number ? new $util.LongBits(message.incarnation.low >>> 0, message.incarnation.high >>> 0).toNumber(true) : message.incarnation;
+                    return object;
+                };
+
+                /**
+                 * Converts this Exposed to JSON.
+                 * @function toJSON
+                 * @memberof leasehold.v1.LedgerShot.Exposed
+                 * @instance
+                 * @returns {Object.<string,*>} JSON object
+                 */
+                Exposed.prototype.toJSON = function() {
+                    return Exposed.toObject(this, $protobuf.util.toJSONOptions);
+                };
+
+                return Exposed;
+            })();
 
             return LedgerShot;
         })();

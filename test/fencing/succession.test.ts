@@ -294,6 +294,7 @@ test("F8: a shot starts only within the window of its own record, which grows if
     recordOf: () => record,
     inTheWay: () => [],
     reachOf: () => 10_000,
+    newcomers: () => [],
     newId: () => `${++ids}`,
   };
   const commit = (): void => {
@@ -320,6 +321,7 @@ test("F9: after a shot that has crossed another node's, the on waits until that 
     recordOf: () => record,
     inTheWay: () => [],
     reachOf: () => 10_000,
+    newcomers: () => [],
     newId: () => "2",
   };
   assert.equal(node.next(0, { shots }), "shot");
@@ -354,12 +356,12 @@ test("F3: tested outlets get one more shot when the bystander is back, and no th
   assert.deepEqual(node.found, ["failed", "wrong"], "F10: the ledger is to keep both");
 });
 
-test("F3, F10: a node without a session is a bystander too, and an operator's proof does not hide its loss", () => {
+test("F10: an operator's proof does not hide the loss of a bystander", () => {
   const node = new Successor();
-  const newcomers = () => [{ node: gamma, incarnation: incarnation(1), ranAt: 0 }];
-  assert.equal(node.next(0, { bystandersOf: () => [], newcomers }), "off");
+  const bystandersOf = () => [{ node: gamma, incarnation: incarnation(1), ranAt: 0 }];
+  assert.equal(node.next(0, { bystandersOf }), "off");
   node.answer(true);
-  assert.equal(node.next(1000, { newcomers: () => [], heard: () => [] }), "nothing");
+  assert.equal(node.next(1000, { heard: () => [] }), "nothing");
   const confirmed = {
     node: TARGET.node,
     incarnation: TARGET.incarnation,

@@ -117,10 +117,14 @@ export const commands: {
       lasts: fc.nat(),
       staysOff: fc.boolean(),
       forced: fc.constant(true as const),
+      newcomers: fc.array(record({ node: anyNode, incarnation: integer.map(incarnation) }), { minLength: 1 }),
     },
     { requiredKeys: ["type", "node", "by", "id", "lasts", "staysOff"], noNullPrototype: true },
   ),
-  "shot-outlived": record({ type: fc.constant("shot-outlived"), node: anyNode, index: anyIndex }),
+  "shot-outlived": fc.record(
+    { type: fc.constant("shot-outlived" as const), node: anyNode, index: anyIndex, bystander: anyNode },
+    { requiredKeys: ["type", "node", "index"], noNullPrototype: true },
+  ),
   "may-switch-on": record({ type: fc.constant("may-switch-on"), node: anyNode }),
   "free-disks": record({ type: fc.constant("free-disks"), group: anyGroup, session: anySession }),
   mounts: record({
