@@ -1,11 +1,8 @@
 /** Runs with devices that are slower than a takeover: second cuts, operators' shots, and a lost voter (F8, F9). */
 
-import type { Replica } from "../../../consensus/replica.ts";
-import { announce, isOnRecord } from "../../../fencing/announcement.ts";
 import { COMMIT_PATIENCE_MS } from "../../../fencing/succession.ts";
-import { asNode } from "../judge.ts";
 import { describeUnserved, unserved } from "../served.ts";
-import { hardLeases, isolate, type Run } from "./run.ts";
+import { hardLeases, isolate, type Run, shootByHand } from "./run.ts";
 import { SLOW_MS } from "./scene.ts";
 
 /** Long enough for the records of two earlier shots to end, and for a recall. */
@@ -24,7 +21,7 @@ export function crossfire(run: Run): void {
   };
   const operated = new Set<string>();
   for (let blows = world.nodes.length; blows > 0; blows--) {
-    if (random.chance(0.3)) operated.add(shootByHand(run));
+    if (random.chance(0.3)) operated.add(shootAny(run));
     else cutUntilShot(run);
     world.run(random.between(0, 600));
   }
@@ -57,24 +54,12 @@ function cutUntilShot(run: Run): void {
   world.wires.heal();
 }
 
-/** As `daemon/fence/clearance.ts` does it. Returns the target. */
-function shootByHand({ world, tell }: Run): string {
-  const from = world.random.pick(world.nodes);
-  const target = asNode(world.random.pick(world.names().filter((name) => name !== from.name)));
-  const { daemon } = from;
-  if (daemon === null) return target;
-  const facts = (daemon.replica as Replica).shotFacts();
-  const announced = announce(null, target, facts, daemon.now());
-  if (announced === null) return target;
-  tell(`an operator on ${from.name} shoots ${target}`);
-  daemon.propose([announced.command], () => {});
-  if (!world.run(300, () => isOnRecord(announced, facts, daemon.now())) || from.daemon !== daemon)
-    return target;
-  const outlets = world.scene.document.nodes.find(({ name }) => name === target)?.power?.[0] ?? [];
-  world.scene.mains?.power(
-    { name: from.name, loop: daemon.loop, now: daemon.now, handle: () => {} },
-    { type: "power", id: 0, node: target, action: "off", outlets, until: announced.until },
-  );
+/** Returns the target. */
+function shootAny(run: Run): string {
+  const { world } = run;
+  const from = world.random.pick(world.nodes).name;
+  const target = world.random.pick(world.names().filter((name) => name !== from));
+  shootByHand(run, from, target);
   return target;
 }
 

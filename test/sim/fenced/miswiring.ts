@@ -4,9 +4,10 @@ import { findingOf, outletsOf, recordOf } from "../../../consensus/ledger/outlet
 import type { ReplicaEvent } from "../../../consensus/types.ts";
 import type { StrayFinding } from "../../../fencing/bystanders.ts";
 import { COMMIT_PATIENCE_MS, type Order } from "../../../fencing/succession.ts";
+import { asNode } from "../judge.ts";
 import { describeUnserved, unserved } from "../served.ts";
 import type { World } from "../world.ts";
-import { hardLeases, isolate, type Run, recordTests } from "./run.ts";
+import { hardLeases, isolate, type Run, recordTests, shootByHand } from "./run.ts";
 
 const SETTLE_MS = 4000;
 const RETRY_MS = 250;
@@ -41,17 +42,25 @@ export function refusalOf(
   return { type: "powered", id, attempts, askedAt: null };
 }
 
-/** The judge in `rules.ts` reports each proof about a machine that runs. */
-export function miswire(run: Run): void {
+/**
+ * The judge in `rules.ts` reports each proof about a machine that runs. `byHand`: the first shot is an operator's,
+ * at a silent node without groups, and hits the holder, which fires it.
+ */
+export function miswire(run: Run, byHand: boolean): void {
   const { world, switches, cables, tell } = run;
   const { random, judge } = world;
   if (random.chance(0.7)) recordTests(world, world.names());
   const { group, holder: session } = hardLeases(world)[0]!;
-  const holder = session!.node;
-  const other = random.pick(world.names().filter((name) => name !== holder));
+  const idle = world.names().filter((name) => hardLeases(world).every(({ holder }) => holder?.node !== name));
+  const holder = byHand ? asNode(random.pick(idle)) : session!.node;
+  const other = byHand ? session!.node : random.pick(world.names().filter((name) => name !== holder));
   tell(`${holder} and ${other} exchange their cables`);
   cables.set(holder, other).set(other, holder);
   isolate(run, [holder]);
+  if (byHand) {
+    world.run(1000);
+    shootByHand(run, other, holder);
+  }
   if (!world.run(SETTLE_MS, () => switches.dark(other))) {
     judge.broken("P4", `no node fires at ${holder}`);
     return;
@@ -59,7 +68,7 @@ export function miswire(run: Run): void {
   judge.seen.wrongOutlets++;
   world.run(random.pick([random.between(0, 300), random.between(0, 3000), COMMIT_PATIENCE_MS + 3000]));
   world.wires.heal();
-  if (random.chance(0.5)) switches.byHand(other);
+  if (random.chance(0.5) || byHand) switches.byHand(other);
   world.run(SETTLE_MS);
   world.leader()?.daemon?.propose([{ type: "move", group, to: holder, requestId: "back" }], () => {});
   world.run(1000);

@@ -1,5 +1,8 @@
 /** One run of a `fenced` seed, and what its parts share. */
 import { recordOf } from "../../../consensus/ledger/outlets.ts";
+import type { Replica } from "../../../consensus/replica.ts";
+import { announce, isOnRecord } from "../../../fencing/announcement.ts";
+import { asNode } from "../judge.ts";
 import type { Switches } from "../pair/switches.ts";
 import type { World } from "../world.ts";
 
@@ -40,4 +43,22 @@ export function recordTests(world: World, nodes: readonly string[]): void {
     () => {},
   );
   world.run(300);
+}
+
+/** An operator's shot, as `daemon/fence/clearance.ts` fires it. */
+export function shootByHand({ world, tell }: Run, shooter: string, target: string): void {
+  const [from, node] = [world.node(shooter), asNode(target)];
+  const { daemon } = from;
+  if (daemon === null) return;
+  const facts = (daemon.replica as Replica).shotFacts();
+  const announced = announce(null, node, facts, daemon.now());
+  if (announced === null) return;
+  tell(`an operator on ${shooter} shoots ${target}`);
+  daemon.propose([announced.command], () => {});
+  if (!world.run(300, () => isOnRecord(announced, facts, daemon.now())) || from.daemon !== daemon) return;
+  const outlets = world.scene.document.nodes.find(({ name }) => name === target)?.power?.[0] ?? [];
+  world.scene.mains?.power(
+    { name: from.name, loop: daemon.loop, now: daemon.now, handle: () => {} },
+    { type: "power", id: 0, node, action: "off", outlets, until: announced.until },
+  );
 }

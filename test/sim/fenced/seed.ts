@@ -57,7 +57,8 @@ export function playFenced(seed: number, options: SeedOptions): SeedResult {
   let healed: number | null = null;
   try {
     if (hasSlowDevices(seed) || isMiswired(seed)) {
-      if (recovers(run, "the start")) (isMiswired(seed) ? miswire : crossfire)(run);
+      const play = isMiswired(seed) ? () => miswire(run, seed % 12 === 9) : () => crossfire(run);
+      if (recovers(run, "the start")) play();
       healed = judge.violations.length === 0 ? 0 : null;
     } else if (recovers(run, "the start") && losesHolders(run)) {
       random.pick([storm, storm, storm, relapses, deadDevices])(run);

@@ -43,7 +43,12 @@ export const FENCED_MUTANTS: readonly Mutant[] = [
   ),
   mutant(
     "F10 a pass outlasts a shot that has stopped a bystander",
-    edit("consensus/ledger/shots", "nodes.includes(node)", "false"),
+    edit("consensus/ledger/exposure", "nodes.includes(node)", "false"),
+  ),
+  mutant(
+    "F10 a shot exposes no daemon",
+    edit("consensus/ledger/shots", "const exposed = exposedBy(ledger, command)", "const exposed = []"),
+    edit("consensus/ledger/shots", "exposed.some((each) => each.node === name)", "isUp(ledger, name)"),
   ),
   mutant("F4 the ledger's shots do not count", edit(SHOTS, "failed + facts.recentProofs(node)", "failed")),
   mutant(

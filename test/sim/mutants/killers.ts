@@ -8,6 +8,7 @@ export const KILLERS: Readonly<Record<string, number>> = {
   "F3 a heartbeat from before the answer excuses a bystander": 3,
   "F3 a shot proves a stop without a reading": 8,
   "F10 a pass outlasts a shot that has stopped a bystander": 183,
+  "F10 a shot exposes no daemon": 9,
   "F4 the ledger's shots do not count": 8,
   "F4 failed shots do not count": 35,
   "F4 a machine stays off": 1,
