@@ -4,6 +4,7 @@ import { constants } from "node:os";
 import { isatty } from "node:tty";
 import { connectLeases, type Lease } from "../client/leases.ts";
 import type { Credentials } from "../client/wire.ts";
+import { LeaseholdError } from "../errors.ts";
 import { endUnits, stopUnits } from "../services/agents/delegation/unitending.ts";
 import {
   containersOfJob,
@@ -66,9 +67,13 @@ export async function runWithLease(run: LeaseRun): Promise<number> {
   const interrupt = new AbortController();
   const giveUp = (): void => interrupt.abort(new Error("interrupted while waiting"));
   for (const signal of FORWARDED) process.once(signal, giveUp);
-  const now = await lookAtLease(run.target, run.credentials, run.name);
+  const now = await lookAtLease(run.target, run.credentials, run.name).catch((error: unknown) => {
+    // The acquire names the right that is missing.
+    if (error instanceof LeaseholdError && error.code === "forbidden") return null;
+    throw error;
+  });
   // Waiting is normal for a script, so it is reported only on a terminal.
-  if (now.held && run.wait > 0 && process.stderr.isTTY)
+  if (now?.held && run.wait > 0 && process.stderr.isTTY)
     say("waiting", `waiting: ${run.name} is held by ${now.note || "another client"}`);
   const leases = connectLeases({
     endpoints: [run.target],
