@@ -11,7 +11,7 @@ import { newestOf } from "../../consensus/sessions/liveness.ts";
 import { COMMIT_PATIENCE_MS } from "../../fencing/succession.ts";
 import type { NodeParts } from "../parts.ts";
 import type { Move } from "../storage/copies.ts";
-import { LANDING_MS, leftOff, unfinishedShots, yetToGoOff } from "./journal.ts";
+import { LANDING_MS, leftOff, unfinishedShots, unjudgedTargets, yetToGoOff } from "./journal.ts";
 import { watchLeftTies } from "./leftties.ts";
 import { isHeard, keepsRunning } from "./outlets.ts";
 import { checkOwnOutlets } from "./ownoutlets.ts";
@@ -56,36 +56,39 @@ export async function noteOutlivedShots(parts: NodeParts): Promise<void> {
   }
 }
 
-/**
- * A node that has gone down during two shots in a row is probably on that outlet, and would do so for ever. Resolves
- * with whether this one has.
- */
-export async function noteFatalShots({
-  self,
-  replica,
-  fencing,
-  log,
-  wallClock,
-}: NodeParts): Promise<boolean> {
-  const since = wallClock() - RECALL_MS;
-  const shots = await unfinishedShots(fencing.journal, since);
-  // An order to a silent device outlasts a turn, so the peer's shot ends it.
-  const wasFenced = replica.ledger.stops.some(
-    ({ node, kind, at }) => node === self && kind === "fenced" && at >= since,
+/** An order to a silent device outlasts a turn, so the peer's shot ends it. */
+const wasFenced = ({ replica, self, wallClock }: NodeParts): boolean =>
+  replica.ledger.stops.some(
+    ({ node, kind, at }) => node === self && kind === "fenced" && at >= wallClock() - RECALL_MS,
   );
-  let wasHit = false;
+
+/** A forced shot or a pair's has no record, so only the journal tells that it may have hit this node. */
+export async function endPassesAfterFall(parts: NodeParts): Promise<void> {
+  const { self, replica, fencing } = parts;
+  const targets = await unjudgedTargets(fencing.journal);
+  const { nodes = [] } = replica.ledger.document ?? {};
+  const isExplained = nodes.filter(({ voter }) => voter).length === 2 && wasFenced(parts);
+  for (const { name } of nodes.filter(({ name }) => targets.has(name))) {
+    for (const node of isExplained ? [] : [self, name]) fencing.findings.endPasses(node);
+    await fencing.findings.saved;
+    await fencing.noteJudged(name);
+  }
+}
+
+/** A node that has gone down during two shots in a row is probably on that outlet, and would do so for ever. */
+export async function noteFatalShots(parts: NodeParts): Promise<void> {
+  const { replica, fencing, log, wallClock } = parts;
+  const shots = await unfinishedShots(fencing.journal, wallClock() - RECALL_MS);
   for (const { name } of replica.ledger.document?.nodes ?? []) {
     const [before, last = []] = shots.get(name)?.slice(-2) ?? [];
     if (last.length === 0 || !isDeepStrictEqual(before, last)) continue;
-    if (wasFenced && last.every((outlet) => fencing.findings.of(name, outlet) === "proven")) continue;
+    if (wasFenced(parts) && last.every((outlet) => fencing.findings.of(name, outlet) === "proven")) continue;
     log.warn(
       { node: name },
       `this node has gone down during two shots at ${name}, so it may be on that outlet`,
     );
     void fencing.findings.note(name, last, "wrong");
-    wasHit = true;
   }
-  return wasHit;
 }
 
 /** Outlets that are still those of the previous machine would give a false proof. */
@@ -156,13 +159,13 @@ export function watchAftermath(parts: NodeParts, propose: (command: Command) => 
   let isBusy = false;
   const dueAt = new Map<LogIndex, Millis>();
   let isFirst = true;
-  let doubtsOwnPasses = false;
+  let hasJudged = false;
   let { move } = parts;
   let openedAt: LogIndex | undefined;
   const look = async (): Promise<void> => {
     if (isFirst) {
       isFirst = false;
-      if (await noteFatalShots(parts)) doubtsOwnPasses = true;
+      await noteFatalShots(parts);
     }
     if (parts.isFirstOfBoot && now() < replica.validUntil) {
       openedAt ??= currentSession(replica.ledger, parts.self)?.openedAt;
@@ -175,8 +178,10 @@ export function watchAftermath(parts: NodeParts, propose: (command: Command) => 
     if (now() < replica.validUntil && replica.leader !== null) {
       parts.fencing.findings.followDocument();
       // Only now does this node's ledger have all passes.
-      if (doubtsOwnPasses) parts.fencing.findings.endPasses(parts.self);
-      doubtsOwnPasses = false;
+      if (!hasJudged) {
+        hasJudged = true;
+        await endPassesAfterFall(parts);
+      }
       if (move) await noteMove(parts, move);
       move = null;
       parts.fencing.late.follow(replica.ledger);

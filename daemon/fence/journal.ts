@@ -49,6 +49,8 @@ interface Line {
   readonly failures?: readonly OutletRecord[];
   /** Nor is one with the shots that may have been late. */
   readonly slowShots?: readonly SlowShot[];
+  /** The passes that an unfinished shot at the node speaks against have ended (F10). */
+  readonly isJudged?: true;
   /** Until when a shot may land on `heldFor`, or else on this machine, by the clock of that `boot` (F8). */
   readonly heldUntil?: number;
   readonly heldFor?: string;
@@ -192,6 +194,25 @@ export async function unfinishedShots(
     }
   }
   return shots;
+}
+
+/** The targets of the off orders during which this machine has gone down, until that is judged. */
+export async function unjudgedTargets(path: string): Promise<Set<string>> {
+  const targets = new Set<string>();
+  let begun = new Set<string>();
+  let bootOfBegun: string | undefined;
+  const goDown = (): void => {
+    for (const node of begun) targets.add(node);
+    begun = new Set();
+  };
+  for (const { node, action, outcome, boot, isJudged } of await linesOf(path)) {
+    if (boot !== bootOfBegun) goDown();
+    bootOfBegun = boot;
+    if (isJudged) targets.delete(node);
+    if (action === "off") begun[outcome === undefined ? "add" : "delete"](node);
+  }
+  if (bootOfBegun !== bootId()) goDown();
+  return targets;
 }
 
 /** The last answer of each outlet, and how long all its attempts took. */

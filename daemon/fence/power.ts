@@ -89,6 +89,8 @@ export interface Power extends Wishes {
   readonly unrecorded: UnrecordedShots;
   /** When the last off order of this process has ended. The present time while one is under way. */
   shotAt(): Millis;
+  /** Ends what `unjudgedTargets` says of the node. */
+  noteJudged(node: NodeId): Promise<void>;
   /** Never rejects. An operator's order has a `cause`. `trouble` is empty unless a device failed. */
   power(
     order: PowerOrder & { readonly isTest?: boolean; readonly isForced?: boolean },
@@ -294,6 +296,7 @@ export function createPower(deps: PowerDeps): Power {
     late,
     unanswered,
     readAsOff,
+    noteJudged: (node) => write(deps, { node, action: "status", isJudged: true }),
     obeyedAt,
     noteIfRanOn,
     requested: new Map(),

@@ -135,6 +135,7 @@ function open(
       underWay: [],
       late: new Lateness({ wallClock: Date.now }, new Findings({ document: () => null })),
       shotAt: () => 0,
+      noteJudged: async () => {},
       unrecorded: new UnrecordedShots({ journal: "", now }, async () => {}),
       perform: () => {},
       journal: "",

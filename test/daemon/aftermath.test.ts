@@ -10,6 +10,7 @@ import { logIndex } from "../../consensus/core/types.ts";
 import { proofsOf } from "../../consensus/ledger/outlets.ts";
 import type { Ledger, StopRecord } from "../../consensus/ledger/types.ts";
 import {
+  endPassesAfterFall,
   hasReturned,
   noteFatalShots,
   noteMove,
@@ -18,7 +19,7 @@ import {
   recallForOrphans,
   watchAftermath,
 } from "../../daemon/fence/aftermath.ts";
-import { readJournal } from "../../daemon/fence/journal.ts";
+import { readJournal, unjudgedTargets } from "../../daemon/fence/journal.ts";
 import { checkOwnOutlets } from "../../daemon/fence/ownoutlets.ts";
 import { restoreSupplies } from "../../daemon/fence/supplies.ts";
 import type { NodeParts } from "../../daemon/parts.ts";
@@ -91,6 +92,31 @@ test("F10: an outlet is wrong once the node that fires has gone down during two 
     found.push(parts.fencing.findings.of(alpha, outlet));
   }
   assert.deepEqual(found, [null, null, null, null, "wrong"]);
+});
+
+test("F10: a machine that goes down during its own shot ends the passes of both nodes, once", async (t) => {
+  const { ledger, boot } = await rack(t);
+  const own = { ...outlet, outlet: "2" };
+  const nodes = [alpha, beta, gamma].map((name, i) => ({
+    name,
+    voter: true,
+    addresses: [],
+    power: [[[outlet, own][i] ?? { ...outlet, outlet: "3" }]],
+  }));
+  ledger.document = { ...ledger.document!, nodes };
+  ledger.outlets = [...proofsOf(ledger.document, alpha, [outlet]), ...proofsOf(ledger.document, beta, [own])];
+  const after = async (...lines: object[]) => {
+    const parts = boot();
+    for (const line of lines)
+      appendFileSync(parts.fencing.journal, `${JSON.stringify({ at: 0, ...order, ...line })}\n`);
+    await endPassesAfterFall(parts);
+    return [parts.fencing.findings.of(alpha, outlet), parts.fencing.findings.of(beta, own)];
+  };
+  const both = ["proven", "proven"];
+  assert.deepEqual(await after({ boot: "first" }, { boot: "first", outcome: [] }), both);
+  assert.deepEqual(await after({ boot: bootId() }), both, "only its daemon has ended");
+  assert.deepEqual(await after({ boot: "second" }), [null, null]);
+  assert.deepEqual(await unjudgedTargets(boot().fencing.journal), new Set());
 });
 
 test("F10: a shot that silences a bystander ends a pass, and a second is a doubt", async (t) => {
