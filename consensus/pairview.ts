@@ -240,7 +240,7 @@ export class PairView {
       restarting: isRestarting(ledger, peer),
       shotDueUntil: this.deps.shotDueUntil(),
       unapplied: () => this.unappliedTurns(self, peer),
-      bystanders: () => this.bystanders(self, peer),
+      bystanders: () => this.bystanders(self, peer, now),
       awayAndUntested: () => lostBesidePair(ledger, peer),
       isLevel4: ledger.level >= SHOTS_FROM,
       risk: this.riskOf(peer, known, now),
@@ -248,15 +248,17 @@ export class PairView {
     };
   }
 
-  private bystanders(self: NodeId, peer: NodeId): FurtherNode[] {
+  private bystanders(self: NodeId, peer: NodeId, now: Millis): FurtherNode[] {
     const { ledger, liveness } = this.deps;
     return (ledger.document?.nodes ?? []).flatMap(({ name: node }) => {
       if (node === self || node === peer) return [];
       // No session ends during a split, so the next process finds the same.
       const [session, heard] = [currentSession(ledger, node), heardOf(liveness, node)];
-      const isNewcomer = heard !== null && !hasEnded(ledger, heard.session);
-      const incarnation = (session !== null || isNewcomer ? (heard?.newest ?? session?.id) : null)
-        ?.incarnation;
+      // A node that hears nobody keeps sending a session that has ended.
+      const mayRun =
+        heard !== null &&
+        (!hasEnded(ledger, heard.session) || now - heard.receivedAt < this.deps.timing().ttl);
+      const incarnation = (session !== null || mayRun ? (heard?.newest ?? session?.id) : null)?.incarnation;
       if (incarnation === undefined) return [];
       return {
         node,

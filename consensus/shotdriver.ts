@@ -153,12 +153,6 @@ export class ShotDriver {
     });
   }
 
-  private isNewcomer(node: NodeId): boolean {
-    const { ledger, liveness } = this.state;
-    const session = heardOf(liveness, node)?.session;
-    return session !== undefined && !hasEnded(ledger, session) && currentSession(ledger, node) === null;
-  }
-
   /** Two learners do not hear each other, but the leader would have suspected one that fell silent (F3). */
   private heardByLeader(node: NodeId, now: Millis): Bystander | null {
     const { ledger, session, timing } = this.state;
@@ -197,10 +191,7 @@ export class ShotDriver {
       recordOf: (node) => ledger.shots.get(node),
       inTheWay: (node) => shotsInTheWay(ledger, session.node, node),
       reachOf: (node) => reachOf(ledger, node),
-      newcomers: (now) =>
-        this.heard(now).flatMap(({ node, incarnation }) =>
-          this.isNewcomer(node) ? { node, incarnation } : [],
-        ),
+      heard: (now) => this.heard(now).map(({ node, incarnation }) => ({ node, incarnation })),
       newId: () => `${session.incarnation}.${++this.announcements}`,
     };
   }

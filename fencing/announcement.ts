@@ -8,8 +8,8 @@ export interface ShotFacts {
   readonly recordOf: (node: NodeId) => ShotRecord | undefined;
   readonly inTheWay: (node: NodeId) => readonly NodeId[];
   readonly reachOf: (node: NodeId) => Millis;
-  /** The daemons that are heard and have yet to get a session. */
-  readonly newcomers: (now: Millis) => readonly Exposed[];
+  /** The other daemons that this node hears, with or without a session. */
+  readonly heard: (now: Millis) => readonly Exposed[];
   /** Never the same twice on this node. */
   readonly newId: () => string;
 }
@@ -52,8 +52,8 @@ export function announce(
     ? Math.min(2 * before.window, LONGEST_WINDOW_MS)
     : (before?.window ?? FIRST_WINDOW_MS);
   const lasts = window + facts.reachOf(node);
-  const newcomers = facts.newcomers(now);
+  const heard = facts.heard(now);
   const shot = { type: "shot", node, by: facts.self, id: facts.newId(), lasts, staysOff } as const;
-  const command = newcomers.length === 0 ? shot : { ...shot, newcomers };
+  const command = heard.length === 0 ? shot : { ...shot, heard };
   return { command, until: now + window, window, proposedAt: now };
 }

@@ -94,7 +94,7 @@ export function requestToWire(c: RequestCommand): leasehold.v1.LedgerCommand.$Pr
       return { watchdog: watchdogCommandToWire(c) };
     case "shot":
       return {
-        shot: { ...shotToWire(c.node, { ...c, exposed: c.newcomers ?? [] }), forced: c.forced === true },
+        shot: { ...shotToWire(c.node, { ...c, exposed: c.heard ?? [] }), forced: c.forced === true },
       };
     case "shot-outlived":
       return {
@@ -192,14 +192,14 @@ export function requestFromWire(wire: leasehold.v1.LedgerCommand): RequestComman
     case "watchdog":
       return watchdogCommandFromWire(body(wire.watchdog));
     case "shot": {
-      const [node, { index: _, bystanders: __, wasUp: ___, exposed: newcomers, ...shot }] = shotFromWire(
+      const [node, { index: _, bystanders: __, wasUp: ___, exposed: heard, ...shot }] = shotFromWire(
         body(wire.shot),
       );
       return {
         type: "shot",
         node,
         ...shot,
-        ...(newcomers && { newcomers }),
+        ...(heard && { heard }),
         ...(body(wire.shot).forced && { forced: true }),
       };
     }

@@ -32,8 +32,8 @@ export type ShotCommand =
       readonly node: NodeId;
       /** An operator fires whatever is in the way, so the record is never refused for that. */
       readonly forced?: true;
-      /** The daemons that are heard without a session. */
-      readonly newcomers?: readonly Exposed[];
+      /** The daemons that `by` hears. One may run without a session, or with a suspected one. */
+      readonly heard?: readonly Exposed[];
     } & Omit<ShotRecord, "index" | "bystanders" | "exposed" | "wasUp">)
   /** The node, or else its `bystander`, has outlived the record at `index`. */
   | {
@@ -169,19 +169,18 @@ export function excuseBystander(ledger: Ledger, node: NodeId): void {
 }
 
 /** The record of a further shot keeps what the earlier ones have left open. */
-function exposedBy(
-  ledger: Ledger,
-  { node, newcomers = [] }: Extract<ShotCommand, { type: "shot" }>,
-): Exposed[] {
+function exposedBy(ledger: Ledger, { node, heard = [] }: Extract<ShotCommand, { type: "shot" }>): Exposed[] {
   const before = ledger.shots.get(node);
   return (ledger.document?.nodes ?? []).flatMap(({ name }) => {
     if (name === node) return [];
+    const earlier = before && exposureOf(before, name);
+    if (earlier !== undefined) return earlier;
     const session = currentSession(ledger, name);
-    const running =
-      session === null
-        ? newcomers.find((each) => each.node === name)
-        : isUp(ledger, name) && { node: name, incarnation: session.id.incarnation };
-    return (before && exposureOf(before, name)) || running || [];
+    const other = heard.find((each) => each.node === name);
+    if (session === null || (other !== undefined && other.incarnation > session.id.incarnation))
+      return other ?? [];
+    const runs = session.ready?.leaving !== true && (session.suspect === null || other !== undefined);
+    return runs ? { node: name, incarnation: session.id.incarnation } : [];
   });
 }
 

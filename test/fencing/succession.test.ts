@@ -294,7 +294,7 @@ test("F8: a shot starts only within the window of its own record, which grows if
     recordOf: () => record,
     inTheWay: () => [],
     reachOf: () => 10_000,
-    newcomers: () => [],
+    heard: () => [],
     newId: () => `${++ids}`,
   };
   const commit = (): void => {
@@ -321,7 +321,7 @@ test("F9: after a shot that has crossed another node's, the on waits until that 
     recordOf: () => record,
     inTheWay: () => [],
     reachOf: () => 10_000,
-    newcomers: () => [],
+    heard: () => [],
     newId: () => "2",
   };
   assert.equal(node.next(0, { shots }), "shot");

@@ -136,12 +136,22 @@ test("F3, F10: the record names a daemon without a session, also for the next sh
   ] as const) {
     const world = tested();
     for (const node of ["alpha", "gamma"]) world.expire(session(node));
-    shoot(world, alpha, { newcomers: [{ node: gamma, incarnation: incarnation(2) }] });
+    shoot(world, alpha, { heard: [{ node: gamma, incarnation: incarnation(2) }] });
     shoot(world, alpha);
     assert.deepEqual(world.ledger.shots.get(alpha)?.bystanders, [beta, gamma]);
     happens(world);
     assert.deepEqual(passes(world), left);
   }
+});
+
+test("F3: a daemon that is heard is a bystander, also if its session is suspected or has ended", () => {
+  for (const step of ["suspect", "expire"] as const)
+    for (const heard of [[], [{ node: gamma, incarnation: incarnation(1) }]]) {
+      const world = tested();
+      world[step](session("gamma"));
+      shoot(world, alpha, { heard });
+      assert.deepEqual(world.ledger.shots.get(alpha)?.bystanders, [beta, ...heard.map(({ node }) => node)]);
+    }
 });
 
 test("F10: only the exposed daemon says that it has outlived a shot, and only when that has lasted", () => {

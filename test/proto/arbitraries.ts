@@ -117,7 +117,7 @@ export const commands: {
       lasts: fc.nat(),
       staysOff: fc.boolean(),
       forced: fc.constant(true as const),
-      newcomers: fc.array(record({ node: anyNode, incarnation: integer.map(incarnation) }), { minLength: 1 }),
+      heard: fc.array(record({ node: anyNode, incarnation: integer.map(incarnation) }), { minLength: 1 }),
     },
     { requiredKeys: ["type", "node", "by", "id", "lasts", "staysOff"], noNullPrototype: true },
   ),

@@ -42,20 +42,28 @@ export function refusalOf(
   return { type: "powered", id, attempts, askedAt: null };
 }
 
-/**
- * The judge in `rules.ts` reports each proof about a machine that runs. `byHand`: the first shot is an operator's,
- * at a silent node without groups, and hits the holder, which fires it.
- */
-export function miswire(run: Run, byHand: boolean): void {
+/** The judge in `rules.ts` reports each proof about a machine that runs. */
+export function miswire(run: Run, seed: number): void {
+  // The first shot is an operator's, at a silent node without groups, and hits the holder, which fires it.
+  const byHand = seed % 12 === 9;
+  const isDeaf = seed % 36 === 15 && run.world.nodes.length > 3;
   const { world, switches, cables, tell } = run;
   const { random, judge } = world;
-  if (random.chance(0.7)) recordTests(world, world.names());
+  if (random.chance(0.7) || isDeaf) recordTests(world, world.names());
   const { group, holder: session } = hardLeases(world)[0]!;
   const idle = world.names().filter((name) => hardLeases(world).every(({ holder }) => holder?.node !== name));
   const holder = byHand ? asNode(random.pick(idle)) : session!.node;
-  const other = byHand ? session!.node : random.pick(world.names().filter((name) => name !== holder));
+  const other = byHand
+    ? session!.node
+    : random.pick(isDeaf ? idle : world.names().filter((name) => name !== holder));
   tell(`${holder} and ${other} exchange their cables`);
   cables.set(holder, other).set(other, holder);
+  if (isDeaf) {
+    tell(`${other} hears nobody`);
+    for (const name of world.names().filter((each) => each !== other))
+      for (const path of [0, 1]) world.wires.link(name, other, path).blocked++;
+    world.run(1000);
+  }
   isolate(run, [holder]);
   if (byHand) {
     world.run(1000);

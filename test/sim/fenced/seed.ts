@@ -57,7 +57,7 @@ export function playFenced(seed: number, options: SeedOptions): SeedResult {
   let healed: number | null = null;
   try {
     if (hasSlowDevices(seed) || isMiswired(seed)) {
-      const play = isMiswired(seed) ? () => miswire(run, seed % 12 === 9) : () => crossfire(run);
+      const play = isMiswired(seed) ? () => miswire(run, seed) : () => crossfire(run);
       if (recovers(run, "the start")) play();
       healed = judge.violations.length === 0 ? 0 : null;
     } else if (recovers(run, "the start") && losesHolders(run)) {

@@ -46,6 +46,10 @@ export const FENCED_MUTANTS: readonly Mutant[] = [
     edit("consensus/ledger/exposure", "nodes.includes(node)", "false"),
   ),
   mutant(
+    "F3 a record names only daemons with a session",
+    edit("fencing/announcement", "facts.heard(now)", "[]"),
+  ),
+  mutant(
     "F10 a shot exposes no daemon",
     edit("consensus/ledger/shots", "const exposed = exposedBy(ledger, command)", "const exposed = []"),
     edit("consensus/ledger/shots", "exposed.some((each) => each.node === name)", "isUp(ledger, name)"),

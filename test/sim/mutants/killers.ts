@@ -7,6 +7,7 @@ export const KILLERS: Readonly<Record<string, number>> = {
   "F3 a proof waits for no bystander": 3,
   "F3 a heartbeat from before the answer excuses a bystander": 3,
   "F3 a shot proves a stop without a reading": 8,
+  "F3 a record names only daemons with a session": 51,
   "F10 a pass outlasts a shot that has stopped a bystander": 183,
   "F10 a shot exposes no daemon": 9,
   "F4 the ledger's shots do not count": 8,
