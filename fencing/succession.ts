@@ -114,7 +114,7 @@ interface Case {
   announced: Announcement | null;
   /** When a device last accepted an off command. */
   acceptedAt: Millis | null;
-  /** Another node's shot was on record before this one, so a reading may show either of them (F9). */
+  /** Another shot was on record before this one, so a reading may show either of them (F9). */
   hasCrossed: boolean;
   /** As they were before the newest order, unless they have run since the answer to its query. */
   bystanders: readonly Bystander[];
@@ -360,7 +360,9 @@ function dueActs(state: Succession, open: Case, facts: SuccessionFacts, now: Mil
       const { announced } = open;
       if (announced !== null && isOnRecord(announced, shots, now))
         return ask("off", Math.min(until, announced.until));
-      open.hasCrossed ||= (shots.recordOf(target.node)?.by ?? facts.self) !== facts.self;
+      const record = shots.recordOf(target.node);
+      // One under this node's name may be an earlier daemon's, or an operator's.
+      open.hasCrossed ||= record !== undefined && (record.by !== facts.self || announced === null);
       open.announced = announce(announced, target.node, shots, now);
       return open.announced !== null && open.announced !== announced ? [open.announced.command] : [];
     }

@@ -313,21 +313,23 @@ test("F8: a shot starts only within the window of its own record, which grows if
   assert.ok(node.last?.type === "power" && node.last.until === node.now + 1500);
 });
 
-test("F9: after a shot that has crossed another node's, the on waits until that shot has landed", () => {
-  const node = new Successor();
-  let record: ShotRecord = { by: gamma, id: "1", lasts: 11_000, staysOff: false, index: logIndex(1) };
-  const shots = {
-    self: beta,
-    recordOf: () => record,
-    inTheWay: () => [],
-    reachOf: () => 10_000,
-    heard: () => [],
-    newId: () => "2",
-  };
-  assert.equal(node.next(0, { shots }), "shot");
-  record = { ...record, by: beta, id: "2" };
-  assert.equal(node.next(0, { stops: [node.proves()], targets: [] }), "nothing");
-  assert.equal(node.next(10_000), "on");
+test("F9: after a shot that has crossed another node's or daemon's, the on waits until that has landed", () => {
+  for (const by of [gamma, beta]) {
+    const node = new Successor();
+    let record: ShotRecord = { by, id: "1", lasts: 11_000, staysOff: false, index: logIndex(1) };
+    const shots = {
+      self: beta,
+      recordOf: () => record,
+      inTheWay: () => [],
+      reachOf: () => 10_000,
+      heard: () => [],
+      newId: () => "2",
+    };
+    assert.equal(node.next(0, { shots }), "shot");
+    record = { ...record, by: beta, id: "2" };
+    assert.equal(node.next(0, { stops: [node.proves()], targets: [] }), "nothing");
+    assert.equal(node.next(10_000), "on");
+  }
 });
 
 test("F3: a shot that can give no proof, because another node has gone too, is followed by an on", () => {
