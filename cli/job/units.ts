@@ -55,11 +55,6 @@ sub parted {
   }
   return (\@options, @others, @words);
 }
-sub monotonic_micros {
-  syscall($clock_gettime + 0, 1, my $time = "\0" x 16);
-  my ($seconds, $nanoseconds) = unpack('l!l!', $time);
-  return $seconds * 1000000 + int($nanoseconds / 1000);
-}
 my (%is_named, %first_seen, %called_at, %waiting_since);
 sub look_at_caller {
   my ($pid, $program, $is_last) = @_;

@@ -13,11 +13,17 @@ export const WHILE_STARTING = 3;
 
 /**
  * A table has, by "MANAGER UNIT": 1 if the client waits beyond the start, 0 or one of the above; the run's id or "-";
- * and when the client was first seen, by systemd's clock.
+ * and when the client or else the unit was first seen, by systemd's clock.
  * The calls of systemctl do not grow with the number of tasks.
  */
 export const PERL_ENDING = String.raw`
 my (%of_systemd, %tasks_of, $before_answer, $is_unanswered, $has_timed_out, $is_scouting, @cancelled);
+my $asked_at;
+sub monotonic_micros {
+  syscall(${SYSTEM_CALLS.clock}, 1, my $time = "\0" x 16);
+  my ($seconds, $nanoseconds) = unpack('l!l!', $time);
+  return $seconds * 1000000 + int($nanoseconds / 1000);
+}
 sub runtime_of { return $_[0] eq '--user' ? "/run/user/$>/systemd" : '/run/systemd' }
 sub run_of { return readlink(runtime_of($_[0]) . "/units/invocation:$_[1]") || '-' }
 sub ask_systemd { return ask_by('systemctl', '--no-ask-password', @_) }
@@ -80,7 +86,12 @@ sub is_server {
 }
 sub command_of { return $_[0]{ControlPID} || ($_[0]{Type} eq 'oneshot' ? $_[0]{MainPID} : 0) }
 # The entry by which a unit that was found is followed from now on.
-sub entry_of { return $_[0]{is_server} ? [0, '-', $_[0]{ActiveEnterTimestampMonotonic}] : [${DOOMED}, '-'] }
+sub entry_of {
+  my ($key, $state) = @_;
+  return [0, '-', $state->{ActiveEnterTimestampMonotonic}] if $state->{is_server};
+  my ($kind, undef, $since) = @{$of_systemd{$key} || []};
+  return [${DOOMED}, '-', $kind == ${DOOMED} && $since || $asked_at];
+}
 # A start also waits for the tasks that it has brought up.
 sub tasks_before {
   my ($manager, $unit, $job) = @_;
@@ -160,6 +171,7 @@ sub awaited_of {
 # Their states, by "MANAGER UNIT". It is undefined for one that runs while systemd does not answer.
 sub units_at_work {
   my (%found, %doomed);
+  $asked_at = monotonic_micros();
   for my $key (keys %of_systemd) {
     my (($manager, $unit), @entry) = (split(' ', $key), @{$of_systemd{$key}});
     if ($entry[0] == ${DOOMED}) { push(@{$doomed{$manager}}, $unit); next }
@@ -178,6 +190,12 @@ sub units_at_work {
     my @may_run = grep { $has_timed_out || run_of($manager, $_) ne '-' } @{$doomed{$manager}};
     $found{"$manager $_"} //= undef for @states ? () : @may_run;
     $found{"$manager $_->{Id}"} = $_ for map { awaited_of($manager, $_, ${DOOMED}) } @states;
+    # A stop or a kill is a failure to systemd, and starts what OnFailure= names.
+    my %is_seen;
+    for my $state (grep { is_over($_) } @states) {
+      my $since = ($of_systemd{"$manager $state->{Id}"} || [])->[2] or next;
+      $found{"$manager $_->{Id}"} //= $_ for tasks_after($manager, $state, $since, \%is_seen);
+    }
   }
   return my @all = with_sessions(%found);
 }
@@ -234,7 +252,7 @@ sub units_left {
   my @transient = grep { -e runtime_of((split)[0]) . '/transient/' . (split)[1] } @ended;
   my @known = grep { $left{$_} } keys %left;
   $is_unanswered = @known < keys %left;
-  $of_systemd{$_} = entry_of($left{$_}) for @known;
+  $of_systemd{$_} = entry_of($_, $left{$_}) for @known;
   my @overdue = grep { !$may_clean_up || !may_finish($left{$_}) } @known;
   # A server that still stops for its restart may be saving its data.
   my @due = grep { !$left{$_}{is_server} || $left{$_}{ActiveState} ne 'deactivating' || $is_cut{$_} } @overdue;
@@ -245,7 +263,8 @@ sub units_left {
   my %is_first = map { $_ => $may_clean_up || $left{$_}{is_server} || $left{$_}{ActiveState} eq 'inactive' } @stopped;
   # The stop of such a server spares nothing, and its own kill would come too late.
   for my $key (grep { $is_cut{$_} && $left{$_}{KillMode} =~ /^(control-group|mixed)$/ } @stopped) {
-    ($left{$key}{is_server}, $of_systemd{$key}) = (0, [${DOOMED}, '-']);
+    $left{$key}{is_server} = 0;
+    $of_systemd{$key} = entry_of($key, $left{$key});
   }
   my @processes = processes_of_units(@left{@due});
   $look_at->(@processes) if $look_at;
@@ -293,7 +312,7 @@ for my $key (grep { $at_work{$_} } keys %at_work) {
   my @apart = grep { index(get("/proc/$_/cgroup"), $unit) < 0 || get("/proc/$_/comm") =~ m'${CLIENT.source}' }
     processes_of_units($at_work{$key});
   my $waits = @apart || $at_work{$key}{is_server} || is_required($key, $at_work{$key});
-  print("$key @{entry_of($at_work{$key})} ", $waits ? 0 : 1, $/);
+  print("$key @{entry_of($key, $at_work{$key})} ", $waits ? 0 : 1, $/);
 }`;
 
 /**

@@ -340,6 +340,23 @@ test("G13: a task that follows the job's own ends with the job", async () => {
   assert.equal(await works(), false);
 });
 
+test("G13: so does a task that the end of the job starts, and one that follows that", async () => {
+  await install("restore", "oneshot");
+  for (const [unit, next] of [
+    ["deploy", "rollback"],
+    ["rollback", "restore"],
+  ])
+    await machine.write(
+      `/etc/systemd/system/${unit}.service`,
+      `[Unit]\nOnFailure=${next}.service\n[Service]\nType=oneshot\nExecStart=${WORK}\n`,
+    );
+  for (const signal of ["KILL", "TERM"]) {
+    await startJob("systemctl start deploy; true");
+    await endJob(signal);
+    assert.equal(await works(), false, signal);
+  }
+});
+
 test("a stranger's task that the guard has paused goes on, also under runuser", async (t) => {
   const chain = `${"runuser -u root -- ".repeat(8)}sleep 4713`;
   await machine.write(
