@@ -46,7 +46,9 @@ sub states_of {
 }
 sub is_over { return $_[0]{ActiveState} =~ /^(inactive|failed)$/ && !$_[0]{Job} }
 sub needs_of {
-  return ask_systemd($_[0], qw(list-dependencies --all --plain --full --), $_[1]) =~ /\s(\S+\.service)$/mg;
+  my ($manager, @units, %is_seen) = @_;
+  my $tree = ask_systemd($manager, qw(list-dependencies --all --plain --full --), @units);
+  return grep { !$is_seen{$_}++ } $tree =~ / (\S+\.service)$/mg;
 }
 my %above;
 sub boot_starts {
@@ -111,15 +113,30 @@ sub retries_behind {
   $_->{is_server} = is_server($manager, $_) for @retries;
   return grep { " $_->{PartOf} " =~ / \Q$unit\E / || !is_machines($manager, $_, 9e15) } @retries;
 }
-# The tasks that its end has started, however indirectly. An instance with its name only reports on it.
+# An instance with its name only reports on it.
+sub successors_of {
+  my $name = $_[0]{Id} =~ s/\.service$//r;
+  return grep { !/\@\Q$name\E\./ } map { split } @{$_[0]}{qw(OnSuccess OnFailure)};
+}
+# The tasks that the end of these units or of their tasks has started, however indirectly.
 sub tasks_after {
-  my ($manager, $state, $since, $is_seen) = @_;
-  my $name = $state->{Id} =~ s/\.service$//r;
-  my @next = grep { !/\@\Q$name\E\./ && !$is_seen->{$_}++ } map { split } @$state{qw(OnSuccess OnFailure)} or return;
-  my @tasks = grep { $_->{Type} eq 'oneshot' } states_of($manager, @next);
+  my ($manager, $since, $found, @level) = @_;
+  my $listed = ask_systemd($manager, qw(list-units --type=service --plain --full));
+  # The search is long, and mostly no other unit is starting.
+  my @starting = $listed =~ /^\s*(\S+\.service) +\S+ +(?:activating|inactive|failed +failed +start) /mg;
+  return if !grep { !$found->{"$manager $_"} } @starting;
+  my @needed = needs_of($manager, map { $_->{Id} } @level);
+  push(@level, grep { $_->{Type} eq 'oneshot' } states_of($manager, @needed)) if @needed;
+  my (%is_seen, @reached);
+  while (my @next = grep { !$is_seen{$_}++ } map { successors_of($_) } @level) {
+    my @states = states_of($manager, @next, grep { !$is_seen{$_}++ } needs_of($manager, @next));
+    push(@reached, @states);
+    @level = grep { $_->{Type} eq 'oneshot' } @states;
+  }
   my @begun = grep { $_->{ActiveState} eq 'inactive' || $_->{StateChangeTimestampMonotonic} > $since }
-    grep { is_at_work($_) && !is_machines($manager, $_, 9e15) } @tasks;
-  return (@begun, map { tasks_after($manager, $_, $since, $is_seen) } @tasks);
+    grep { is_at_work($_) && !is_machines($manager, $_, 9e15) } @reached;
+  $_->{is_server} = is_server($manager, $_) for @begun;
+  return @begun;
 }
 # Any other scope may be a container that the task has only entered.
 sub sessions_of { return map { get("/proc/$_/cgroup") =~ m{^0::(.*/(?:session-|run-|snap\.)[^/\n]+\.scope)}m } @_ }
@@ -170,8 +187,13 @@ sub awaited_of {
 }
 # Their states, by "MANAGER UNIT". It is undefined for one that runs while systemd does not answer.
 sub units_at_work {
-  my (%found, %doomed);
+  my (%found, %doomed, %earlier, %first_at);
   $asked_at = monotonic_micros();
+  my $look_after = sub {
+    my ($manager, $state, $since) = @_;
+    push(@{$earlier{$manager}}, $state);
+    $first_at{$manager} = $since if $since < ($first_at{$manager} //= $since);
+  };
   for my $key (keys %of_systemd) {
     my (($manager, $unit), @entry) = (split(' ', $key), @{$of_systemd{$key}});
     if ($entry[0] == ${DOOMED}) { push(@{$doomed{$manager}}, $unit); next }
@@ -182,7 +204,8 @@ sub units_at_work {
     # The scout's news must not wait for these questions.
     my @before = $is_scouting && @awaited || $entry[0] == ${WHILE_STARTING} ? () : @states;
     my $since = $entry[2];
-    my @later = map { (retries_behind($manager, $_->{Id}, $since), tasks_after($manager, $_, $since, {})) } @before;
+    my @later = map { retries_behind($manager, $_->{Id}, $since) } @before;
+    $look_after->($manager, $_, $since) for @before;
     $found{"$manager $_->{Id}"} = $_ for @later, @awaited;
   }
   for my $manager (keys %doomed) {
@@ -191,11 +214,13 @@ sub units_at_work {
     $found{"$manager $_"} //= undef for @states ? () : @may_run;
     $found{"$manager $_->{Id}"} = $_ for map { awaited_of($manager, $_, ${DOOMED}) } @states;
     # A stop or a kill is a failure to systemd, and starts what OnFailure= names.
-    my %is_seen;
     for my $state (grep { is_over($_) } @states) {
       my $since = ($of_systemd{"$manager $state->{Id}"} || [])->[2] or next;
-      $found{"$manager $_->{Id}"} //= $_ for tasks_after($manager, $state, $since, \%is_seen);
+      $look_after->($manager, $state, $since);
     }
+  }
+  for my $manager (keys %earlier) {
+    $found{"$manager $_->{Id}"} //= $_ for tasks_after($manager, $first_at{$manager}, \%found, @{$earlier{$manager}});
   }
   return my @all = with_sessions(%found);
 }

@@ -340,6 +340,26 @@ test("G13: a task that follows the job's own ends with the job", async () => {
   assert.equal(await works(), false);
 });
 
+test("G13: so does one behind a target or another unit, or after a task that the job needs", async () => {
+  await install("last", "oneshot");
+  const task = (command: string, ties: string) =>
+    `[Unit]\n${ties}\n[Service]\nType=oneshot\nExecStart=${command}\n`;
+  for (const [unit, text] of Object.entries({
+    "to-target.service": task("sleep 1", "OnSuccess=after.target"),
+    "after.target": "[Unit]\nWants=last.service\n",
+    "to-unit.service": task("sleep 1", "OnSuccess=between.service"),
+    "between.service": task("true", "Requires=last.service\nAfter=last.service"),
+    "by-need.service": task("sleep 1", "Requires=needed.service\nAfter=needed.service"),
+    "needed.service": task("true", "OnSuccess=last.service"),
+  }))
+    await machine.write(`/etc/systemd/system/${unit}`, text);
+  for (const unit of ["to-target", "to-unit", "by-need"]) {
+    await startJob(`systemctl start ${unit}; sleep 1000`);
+    await endJob("USR2");
+    assert.equal(await works(), false, unit);
+  }
+});
+
 test("G13: so does a task that the end of the job starts, and one that follows that", async () => {
   await install("restore", "oneshot");
   for (const [unit, next] of [
