@@ -202,7 +202,12 @@ export class ShotDriver {
       self: session.node,
       validUntil: this.ownSession.confirmedUntil,
       targets: this.claimed.filter(({ node }) => !this.isReturning(node, now)),
-      ...(ledger.level >= SHOTS_FROM ? { shots: this.shotFacts() } : { holdsFireUntil: this.mayBeShotUntil }),
+      ...(ledger.level >= SHOTS_FROM
+        ? { shots: this.shotFacts() }
+        : {
+            holdsFireUntil: this.mayBeShotUntil,
+            unrecordedReachOf: (node: NodeId) => reachOf(ledger, node),
+          }),
       missed: this.missed(now),
       heard: () => this.heard(now),
       bystandersOf: (node) => this.bystandersOf(node, now),

@@ -65,6 +65,8 @@ export interface SuccessionFacts {
   readonly shots?: ShotFacts | undefined;
   /** Until then, a shot at this node that no record tells of may be on its way (F8). */
   readonly holdsFireUntil?: Millis;
+  /** Without records, any shot may cross another, which lands within this time (F9). */
+  readonly unrecordedReachOf?: (node: NodeId) => Millis;
   /** Voters that a shot may have left off while the majority is missing (F9), with the index of its record. */
   readonly missed?: readonly (Target & { readonly record: number })[];
 }
@@ -304,11 +306,12 @@ function advance(state: Succession, open: Case, facts: SuccessionFacts, now: Mil
   }
 }
 
-const secondOffLandsBy = (
-  { hasCrossed, acceptedAt, target }: Case,
-  { shots }: SuccessionFacts,
-): Millis | null =>
-  hasCrossed && acceptedAt !== null ? acceptedAt + (shots?.reachOf(target.node) ?? 0) : null;
+function secondOffLandsBy(open: Case, { shots, unrecordedReachOf }: SuccessionFacts): Millis | null {
+  const reachOf = open.hasCrossed ? shots?.reachOf : unrecordedReachOf;
+  return reachOf === undefined || open.acceptedAt === null
+    ? null
+    : open.acceptedAt + reachOf(open.target.node);
+}
 
 /** Whether a shot may have landed that can give no proof, because another node is away too (F3). */
 const isOffInVain = ({ acceptedAt, target: { node } }: Case, facts: SuccessionFacts, now: Millis): boolean =>

@@ -5,9 +5,10 @@ import { isDeepStrictEqual } from "node:util";
 import type { LogIndex, Millis, NodeId } from "../../consensus/core/types.ts";
 import { switchesOn } from "../../consensus/ledger/fencepolicy.ts";
 import { currentSession, nodeSpecOf } from "../../consensus/ledger/query.ts";
-import { awayAndUntested } from "../../consensus/ledger/shots.ts";
+import { awayAndUntested, isConfirmedOff, reachOf } from "../../consensus/ledger/shots.ts";
 import type { Command, FenceAttempt, NodeSpec } from "../../consensus/ledger/types.ts";
 import { newestOf } from "../../consensus/sessions/liveness.ts";
+import { BMC_START } from "../../fencing/policy.ts";
 import { COMMIT_PATIENCE_MS } from "../../fencing/succession.ts";
 import type { NodeParts } from "../parts.ts";
 import type { Move } from "../storage/copies.ts";
@@ -145,6 +146,33 @@ export async function recallForOrphans(parts: NodeParts, dueAt: Map<LogIndex, Mi
   }
 }
 
+/**
+ * An earlier daemon may have ended between its proof and its "on" (F9). Call it while there is a majority. `owed` has
+ * what the journal showed as left off at `startedAt`, and loses the nodes for which nothing is left to do.
+ */
+export async function finishEarlierShots(
+  parts: NodeParts,
+  owed: Set<string>,
+  startedAt: Millis,
+): Promise<void> {
+  const { self, replica, fencing } = parts;
+  for (const { name: node } of owed.size === 0 ? [] : (replica.ledger.document?.nodes ?? [])) {
+    const { ledger } = replica;
+    // A second "off" may be on its way.
+    if (!owed.has(node) || parts.now() < startedAt + reachOf(ledger, node)) continue;
+    const proof = ledger.stops.findLast((each) => each.node === node);
+    const isOwed =
+      proof?.kind === "fenced" &&
+      proof.by === self &&
+      proof.incarnation >= (ledger.ended.get(node)?.incarnation ?? 0) &&
+      !fencing.readAsOff.has(node) &&
+      !fencing.isKeptOff(node) &&
+      !isConfirmedOff(ledger, node);
+    if (!isOwed || (await recallByJournal(parts, node)) || parts.now() > startedAt + BMC_START.lasts)
+      owed.delete(node);
+  }
+}
+
 /** Whether an operator wants this machine off by an order from before its boot (F9). `openedAt`: its first session. */
 export function hasReturned({ replica, self, isFirstOfBoot }: NodeParts, openedAt: LogIndex): boolean {
   const shot = replica.ledger.shots.get(self);
@@ -160,11 +188,14 @@ export function watchAftermath(parts: NodeParts, propose: (command: Command) => 
   const dueAt = new Map<LogIndex, Millis>();
   let isFirst = true;
   let hasJudged = false;
+  const startedAt = now();
+  let owed = new Set<string>();
   let { move } = parts;
   let openedAt: LogIndex | undefined;
   const look = async (): Promise<void> => {
     if (isFirst) {
       isFirst = false;
+      owed = await leftOff(parts.fencing.journal, parts.wallClock() - RECALL_MS);
       await noteFatalShots(parts);
     }
     if (parts.isFirstOfBoot && now() < replica.validUntil) {
@@ -188,6 +219,7 @@ export function watchAftermath(parts: NodeParts, propose: (command: Command) => 
       void parts.fencing.findings.record();
       void parts.fencing.readings.record();
       await recallForOrphans(parts, dueAt);
+      await finishEarlierShots(parts, owed, startedAt);
     }
     // A late shot of the last boot can still end the majority.
     if (now() < replica.validUntil) recallAt = now() + COMMIT_PATIENCE_MS;

@@ -11,6 +11,7 @@ import { proofsOf } from "../../consensus/ledger/outlets.ts";
 import type { Ledger, StopRecord } from "../../consensus/ledger/types.ts";
 import {
   endPassesAfterFall,
+  finishEarlierShots,
   hasReturned,
   noteFatalShots,
   noteMove,
@@ -176,6 +177,22 @@ test("F10: a tested outlet stays proven if the peer has fenced the node that fir
       appendFileSync(parts.fencing.journal, `${JSON.stringify({ at: 0, boot: during, ...order })}\n`);
     await noteFatalShots(parts);
     assert.equal(parts.fencing.findings.of(alpha, outlet), found);
+  }
+});
+
+test("F9: beside a majority, a daemon gives the on that the one before owed for its own proof", async (t) => {
+  for (const [kind, by, age, isOn] of [
+    ["fenced", beta, 60_000, true],
+    ["fenced", beta, -60_000, false],
+    ["fenced", gamma, 60_000, false],
+    ["operator", beta, 60_000, false],
+  ] as const) {
+    const { state, ledger, boot } = await rack(t);
+    await boot().fencing.power(order);
+    ledger.stops.push({ node: alpha, kind, by, incarnation: 5 } as StopRecord);
+    const parts = boot();
+    await finishEarlierShots(parts, new Set([alpha]), parts.now() - age);
+    assert.equal(state.isOn, isOn, `${kind} by ${by} at ${age}`);
   }
 });
 

@@ -332,6 +332,13 @@ test("F9: after a shot that has crossed another node's or daemon's, the on waits
   }
 });
 
+test("F9: without records, every on waits for a shot that it may have crossed", () => {
+  const node = new Successor();
+  node.facts = { ...node.facts, unrecordedReachOf: () => 10_000 };
+  assert.equal(node.next(0, { stops: [node.proves()], targets: [] }), "nothing");
+  assert.equal(node.next(10_000), "on");
+});
+
 test("F3: a shot that can give no proof, because another node has gone too, is followed by an on", () => {
   const node = new Successor();
   node.next(0);
