@@ -1,7 +1,6 @@
 /** What follows a shot when its order has long ended: a target that runs on (F10), or that was left off (F9). */
 
 import { setTimeout as sleep } from "node:timers/promises";
-import { isDeepStrictEqual } from "node:util";
 import type { LogIndex, Millis, NodeId } from "../../consensus/core/types.ts";
 import { switchesOn } from "../../consensus/ledger/fencepolicy.ts";
 import { currentSession, nodeSpecOf } from "../../consensus/ledger/query.ts";
@@ -12,18 +11,17 @@ import { BMC_START } from "../../fencing/policy.ts";
 import { COMMIT_PATIENCE_MS } from "../../fencing/succession.ts";
 import type { NodeParts } from "../parts.ts";
 import type { Move } from "../storage/copies.ts";
-import { LANDING_MS, leftOff, unfinishedShots, unjudgedTargets, yetToGoOff } from "./journal.ts";
+import { LANDING_MS, leftOff, RECALL_MS, yetToGoOff } from "./journal.ts";
 import { watchLeftTies } from "./leftties.ts";
 import { isHeard, keepsRunning } from "./outlets.ts";
 import { checkOwnOutlets } from "./ownoutlets.ts";
 import { shareFindings } from "./peerfindings.ts";
 import { reportSpentShots } from "./spentshots.ts";
 import { restoreSupplies } from "./supplies.ts";
+import { endPassesAfterFall, noteFatalShots, outliveEarlierOrders } from "./unfinished.ts";
 
 const LOOK_MS = 1000;
 const SUPPLIES_MS = 5000;
-/** After a longer time, a person may have switched the machine off. */
-const RECALL_MS = 30 * 60_000;
 
 /** The levels that were read as off by a shot that the node's present incarnation has outlived. */
 function outlivedLevels({ replica, fencing }: NodeParts, { name, power = [] }: NodeSpec) {
@@ -54,41 +52,6 @@ export async function noteOutlivedShots(parts: NodeParts): Promise<void> {
       `${name} has outlived a shot that was read as off, so its outlets are wrong`,
     );
     await findings.note(name, unnoted(), "wrong");
-  }
-}
-
-/** An order to a silent device outlasts a turn, so the peer's shot ends it. */
-const wasFenced = ({ replica, self, wallClock }: NodeParts): boolean =>
-  replica.ledger.stops.some(
-    ({ node, kind, at }) => node === self && kind === "fenced" && at >= wallClock() - RECALL_MS,
-  );
-
-/** A forced shot or a pair's has no record, so only the journal tells that it may have hit this node. */
-export async function endPassesAfterFall(parts: NodeParts): Promise<void> {
-  const { self, replica, fencing } = parts;
-  const targets = await unjudgedTargets(fencing.journal);
-  const { nodes = [] } = replica.ledger.document ?? {};
-  const isExplained = nodes.filter(({ voter }) => voter).length === 2 && wasFenced(parts);
-  for (const { name } of nodes.filter(({ name }) => targets.has(name))) {
-    for (const node of isExplained ? [] : [self, name]) fencing.findings.endPasses(node);
-    await fencing.findings.saved;
-    await fencing.noteJudged(name);
-  }
-}
-
-/** A node that has gone down during two shots in a row is probably on that outlet, and would do so for ever. */
-export async function noteFatalShots(parts: NodeParts): Promise<void> {
-  const { replica, fencing, log, wallClock } = parts;
-  const shots = await unfinishedShots(fencing.journal, wallClock() - RECALL_MS);
-  for (const { name } of replica.ledger.document?.nodes ?? []) {
-    const [before, last = []] = shots.get(name)?.slice(-2) ?? [];
-    if (last.length === 0 || !isDeepStrictEqual(before, last)) continue;
-    if (wasFenced(parts) && last.every((outlet) => fencing.findings.of(name, outlet) === "proven")) continue;
-    log.warn(
-      { node: name },
-      `this node has gone down during two shots at ${name}, so it may be on that outlet`,
-    );
-    void fencing.findings.note(name, last, "wrong");
   }
 }
 
@@ -187,7 +150,7 @@ export function watchAftermath(parts: NodeParts, propose: (command: Command) => 
   let isBusy = false;
   const dueAt = new Map<LogIndex, Millis>();
   let isFirst = true;
-  let hasJudged = false;
+  let [hasJudged, hasOutlived] = [false, false];
   const startedAt = now();
   let owed = new Set<string>();
   let { move } = parts;
@@ -220,6 +183,7 @@ export function watchAftermath(parts: NodeParts, propose: (command: Command) => 
       void parts.fencing.readings.record();
       await recallForOrphans(parts, dueAt);
       await finishEarlierShots(parts, owed, startedAt);
+      if (!hasOutlived) hasOutlived = await outliveEarlierOrders(parts, startedAt);
     }
     // A late shot of the last boot can still end the majority.
     if (now() < replica.validUntil) recallAt = now() + COMMIT_PATIENCE_MS;

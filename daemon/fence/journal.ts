@@ -11,6 +11,8 @@ import { describeOutlet } from "./outlets.ts";
 
 /** How long a shot that has left its outlet on is still expected to land. */
 export const LANDING_MS: Millis = 5 * 60_000;
+/** After a longer time, a person may have switched the machine off. */
+export const RECALL_MS = 30 * 60_000;
 
 export interface SlowShot {
   readonly node: NodeId;
@@ -49,7 +51,7 @@ interface Line {
   readonly failures?: readonly OutletRecord[];
   /** Nor is one with the shots that may have been late. */
   readonly slowShots?: readonly SlowShot[];
-  /** The passes that an unfinished shot at the node speaks against have ended (F10). */
+  /** This machine has outlived its unfinished shots at the node, or their passes have ended (F10). */
   readonly isJudged?: true;
   /** Until when a shot may land on `heldFor`, or else on this machine, by the clock of that `boot` (F8). */
   readonly heldUntil?: number;
@@ -196,8 +198,8 @@ export async function unfinishedShots(
   return shots;
 }
 
-/** The targets of the off orders during which this machine has gone down, until that is judged. */
-export async function unjudgedTargets(path: string): Promise<Set<string>> {
+/** The targets of the off orders without a result, until that is judged: of an earlier boot, and of this one. */
+export async function unjudgedTargets(path: string): Promise<{ earlier: Set<string>; present: Set<string> }> {
   const targets = new Set<string>();
   let begun = new Set<string>();
   let bootOfBegun: string | undefined;
@@ -208,11 +210,11 @@ export async function unjudgedTargets(path: string): Promise<Set<string>> {
   for (const { node, action, outcome, boot, isJudged } of await linesOf(path)) {
     if (boot !== bootOfBegun) goDown();
     bootOfBegun = boot;
-    if (isJudged) targets.delete(node);
+    if (isJudged) for (const each of [targets, begun]) each.delete(node);
     if (action === "off") begun[outcome === undefined ? "add" : "delete"](node);
   }
   if (bootOfBegun !== bootId()) goDown();
-  return targets;
+  return { earlier: targets, present: begun };
 }
 
 /** The last answer of each outlet, and how long all its attempts took. */

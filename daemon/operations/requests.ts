@@ -109,6 +109,14 @@ function standby(node: NodeId, by: string): OperationPlan<Stage> {
       );
       if (down !== undefined)
         return undone(`${node} is on standby, but ${down} runs nowhere, because ${tie?.text}`);
+      const orphans = [...ledger.leases.values()].flatMap(({ group, state, holder }) =>
+        state === "orphaned" && holder?.node === node ? group : [],
+      );
+      if (orphans.length > 0)
+        return done(
+          "done",
+          `${node} is on standby, but ${list(orphans)} may still run there; see leasehold status`,
+        );
       if (kept.length === 0) return done("done", `${node} is on standby and holds nothing`);
       return done("done", `${node} is on standby; it keeps ${list(kept)}, under maintenance`);
     },

@@ -10,10 +10,8 @@ import { logIndex } from "../../consensus/core/types.ts";
 import { proofsOf } from "../../consensus/ledger/outlets.ts";
 import type { Ledger, StopRecord } from "../../consensus/ledger/types.ts";
 import {
-  endPassesAfterFall,
   finishEarlierShots,
   hasReturned,
-  noteFatalShots,
   noteMove,
   noteOutlivedShots,
   recallByJournal,
@@ -23,6 +21,7 @@ import {
 import { readJournal, unjudgedTargets } from "../../daemon/fence/journal.ts";
 import { checkOwnOutlets } from "../../daemon/fence/ownoutlets.ts";
 import { restoreSupplies } from "../../daemon/fence/supplies.ts";
+import { endPassesAfterFall, noteFatalShots, outliveEarlierOrders } from "../../daemon/fence/unfinished.ts";
 import type { NodeParts } from "../../daemon/parts.ts";
 import { bootId } from "../../services/agents/storage/kernelfiles.ts";
 import { until } from "../lab/shell.ts";
@@ -116,8 +115,15 @@ test("F10: a machine that goes down during its own shot ends the passes of both 
   const both = ["proven", "proven"];
   assert.deepEqual(await after({ boot: "first" }, { boot: "first", outcome: [] }), both);
   assert.deepEqual(await after({ boot: bootId() }), both, "only its daemon has ended");
+  const unjudged = async () =>
+    Object.values(await unjudgedTargets(boot().fencing.journal)).flatMap((each) => [...each]);
+  assert.deepEqual(
+    [await outliveEarlierOrders(boot(), boot().now() + 60_000), await unjudged()],
+    [false, [alpha]],
+  );
+  assert.deepEqual([await outliveEarlierOrders(boot(), boot().now() - 60_000), await unjudged()], [true, []]);
   assert.deepEqual(await after({ boot: "second" }), [null, null]);
-  assert.deepEqual(await unjudgedTargets(boot().fencing.journal), new Set());
+  assert.deepEqual(await unjudged(), []);
 });
 
 test("F10: a shot that silences a bystander ends a pass, and a second is a doubt", async (t) => {
