@@ -1,6 +1,8 @@
 /** The shots that could hit this node. Only a node itself can know that one is over: by outliving it (F8, F10). */
+
+import type { Bystander } from "../fencing/bystanders.ts";
 import type { LogIndex, Millis, NodeId } from "./core/types.ts";
-import { exposureOf } from "./ledger/exposure.ts";
+import { currentSession } from "./ledger/query.ts";
 import type { ShotCommand } from "./ledger/shots.ts";
 import type { Incarnation, Ledger } from "./ledger/types.ts";
 import { shotAt, type Unapplied } from "./unapplied.ts";
@@ -15,8 +17,11 @@ export class OwnShot {
   private readonly self: NodeId;
   private seen: { readonly index: LogIndex; readonly id: string } | null = null;
   private proposedAt: Millis = Number.NEGATIVE_INFINITY;
-  /** For each target: its record, and when to say that those shots have missed this node. */
-  private readonly exposures = new Map<NodeId, { readonly index: LogIndex; at: Millis }>();
+  /** For each target: its record, and when those shots are over. */
+  private readonly exposures = new Map<
+    NodeId,
+    { readonly index: LogIndex; readonly endsAt: Millis; proposeAt: Millis }
+  >();
 
   constructor(self: NodeId) {
     this.self = self;
@@ -37,17 +42,36 @@ export class OwnShot {
     return { type: "shot-outlived", node: this.self, index };
   }
 
-  /** The same for the shots at others, to which this daemon is exposed. */
-  missed({ shots }: Ledger, incarnation: Incarnation, rho: number, now: Millis): ShotCommand[] {
+  /**
+   * The same for the shots at others, to which this daemon is exposed. For its own shots, it also speaks for the
+   * daemons that it hears and that have no session, because those may hear nobody.
+   */
+  missed(
+    ledger: Ledger,
+    incarnation: Incarnation,
+    rho: number,
+    now: Millis,
+    heard: () => readonly Bystander[] = () => [],
+  ): ShotCommand[] {
     const commands: ShotCommand[] = [];
-    for (const [node, shot] of shots) {
-      if (exposureOf(shot, this.self)?.incarnation !== incarnation) continue;
-      const { index, lasts } = shot;
+    for (const [node, { by, exposed, index, lasts }] of ledger.shots) {
+      if (exposed === undefined) continue;
       const known = this.exposures.get(node);
-      if (known?.index !== index) this.exposures.set(node, { index, at: now + waitFor(lasts, rho) });
-      else if (now >= known.at) {
-        known.at = now + PROPOSE_AGAIN_MS;
-        commands.push({ type: "shot-outlived", node, index, bystander: this.self });
+      if (known?.index !== index) {
+        const endsAt = now + waitFor(lasts, rho);
+        this.exposures.set(node, { index, endsAt, proposeAt: endsAt });
+        continue;
+      }
+      if (now < known.proposeAt) continue;
+      known.proposeAt = now + PROPOSE_AGAIN_MS;
+      const ran = by === this.self ? heard().filter(({ ranAt }) => ranAt > known.endsAt) : [];
+      for (const each of exposed) {
+        const isSpared =
+          each.node === this.self
+            ? each.incarnation === incarnation
+            : currentSession(ledger, each.node) === null &&
+              ran.some((other) => other.node === each.node && other.incarnation === each.incarnation);
+        if (isSpared) commands.push({ type: "shot-outlived", node, index, bystander: each.node });
       }
     }
     return commands;

@@ -78,7 +78,7 @@ export class ShotDriver {
     const own = ownShot.consider(ledger, tail, rho, now);
     const outlived = [
       ...(own === null ? [] : [own]),
-      ...ownShot.missed(ledger, session.incarnation, rho, now),
+      ...ownShot.missed(ledger, session.incarnation, rho, now, () => this.heard(now)),
     ];
     for (const command of outlived) this.requests.proposeOwn([command], now);
     return outlived.length > 0;

@@ -154,6 +154,24 @@ test("F3: a daemon that is heard is a bystander, also if its session is suspecte
     }
 });
 
+test("F10: the node that has fired reports a daemon without a session that it hears after the shot", () => {
+  const world = tested();
+  world.expire(session("gamma"));
+  shoot(world, alpha, { heard: [{ node: gamma, incarnation: incarnation(1) }] });
+  outlive(world, beta);
+  const own = new OwnShot(beta);
+  const said = (now: number, started: number, ranAt: number) =>
+    own.missed(world.ledger, incarnation(1), 0, now, () => [
+      { node: gamma, incarnation: incarnation(started), ranAt },
+    ]);
+  assert.deepEqual([said(0, 1, 0), said(1000, 1, 900), said(2000, 2, 1900)].flat(), []);
+  for (const command of said(3000, 1, 2900)) world.done(command);
+  world.expire(session("alpha"));
+  world.join(session("alpha", 2));
+  outlive(world);
+  assert.deepEqual(passes(world), ALL);
+});
+
 test("F10: only the exposed daemon says that it has outlived a shot, and only when that has lasted", () => {
   const world = tested();
   shoot(world, alpha);
