@@ -36,13 +36,17 @@ sub ask_by {
   return $text;
 }
 my $PULLED_BY = 'WantedBy,RequiredBy,BoundBy,UpheldBy';
+my %next_of;
 sub states_of {
   my ($manager, @units) = @_;
   my $names = '-pId,Type,RemainAfterExit,ActiveState,SubState,InvocationID,Job,FragmentPath,DefaultDependencies'
     . ',ControlGroup,MainPID,ControlPID,ActiveEnterTimestampMonotonic,ExecCondition,ExecStartPre,CanStop'
     . ",KillMode,OnSuccess,OnFailure,PartOf,NRestarts,StateChangeTimestampMonotonic,$PULLED_BY";
   my @paragraphs = split(/\n\n/, ask_systemd($manager, 'show', $names, '--', @units));
-  return grep { $_->{Id} } map { +{ /^(\w+)=(.*)/mg } } @paragraphs;
+  my @states = grep { $_->{Id} } map { +{ /^(\w+)=(.*)/mg } } @paragraphs;
+  # systemd may forget a transient unit as soon as that has ended.
+  $_->{next} = $next_of{"$manager $_->{Id}"} ||= join(' ', grep { $_ } @$_{qw(OnSuccess OnFailure)}) for @states;
+  return @states;
 }
 sub is_over { return $_[0]{ActiveState} =~ /^(inactive|failed)$/ && !$_[0]{Job} }
 sub needs_of {
@@ -116,7 +120,7 @@ sub retries_behind {
 # An instance with its name only reports on it.
 sub successors_of {
   my $name = $_[0]{Id} =~ s/\.service$//r;
-  return grep { !/\@\Q$name\E\./ } map { split } @{$_[0]}{qw(OnSuccess OnFailure)};
+  return grep { !/\@\Q$name\E\./ } split(' ', $_[0]{next});
 }
 # The tasks that the end of these units or of their tasks has started, however indirectly.
 sub tasks_after {

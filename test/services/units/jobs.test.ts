@@ -370,10 +370,14 @@ test("G13: so does a task that the end of the job starts, and one that follows t
       `/etc/systemd/system/${unit}.service`,
       `[Unit]\nOnFailure=${next}.service\n[Service]\nType=oneshot\nExecStart=${WORK}\n`,
     );
-  for (const signal of ["KILL", "TERM"]) {
-    await startJob("systemctl start deploy; true");
+  for (const [signal, call] of [
+    ["KILL", "systemctl start deploy"],
+    ["TERM", "systemctl start deploy"],
+    ["KILL", `systemd-run -G --wait -pOnFailure=restore.service ${WORK}`],
+  ] as const) {
+    await startJob(`${call}; true`);
     await endJob(signal);
-    assert.equal(await works(), false, signal);
+    assert.equal(await works(), false, `${signal} ${call}`);
   }
 });
 
