@@ -157,7 +157,7 @@ sub end_job {
     report('survivors', @left) if $is_left && @left && now() > $began + 2000 && !$has_reported++;
   }
   remove_cgroup($cgroup) if $cgroup;
-  for (my $tries = 0; ; ) {
+  for (my ($tries, %is_seen) = 0; ; ) {
     my $has_time = now() < kill_at();
     my ($has_guests, @units) = (has_containers_left() ? 1 : 0, end_units($look_at_each, $has_time));
     # During that pass, leasehold may have named a task and then hidden it by a stop.
@@ -165,6 +165,8 @@ sub end_job {
     last if !$has_guests && !has_units() && !@units;
     # A unit's ExecStopPost= and a server's ExecStartPre= may run for as long as the lease is certain.
     next if !$has_guests && $has_time;
+    # A unit's end takes three passes, and may start another.
+    $tries = -2 if grep { !$is_seen{$_}++ } @units;
     report('survivors', @units) if ++$tries == 3;
     sleep(1) if $tries > 1;
   }

@@ -102,6 +102,11 @@ sub to_pause { return ($of_systemd{$_[0]}[0] ? @_ : (), @{$tasks_of{$_[0]} || [$
 # systemd waits until a child of its own has run its program. So that child must not be stopped, and no cgroup frozen.
 sub pause_units {
   my %is_awaited = map { $_ => 1 } map { to_pause("$_") } keys %of_systemd;
+  # The death of a task starts these, long before systemd can be asked about them.
+  for my $key (keys %is_cut) {
+    my ($manager, $unit) = split(' ', $key);
+    $is_awaited{"$manager $_"} = 1 for named_after($manager, $unit, qw(OnSuccess OnFailure));
+  }
   # A server is named with the process of its command.
   my (@cgroups, @commands);
   for my $task (keys %is_awaited) {
@@ -121,6 +126,7 @@ sub pause_units {
   }
 }
 sub resume_units { resume(keys %is_paused); %is_paused = () }
+my $passes;
 # One pass at the job's end. It returns the names of the units that were still there.
 sub end_units {
   my ($look_at, $has_time) = @_;
@@ -130,8 +136,10 @@ sub end_units {
   };
   my @units = units_left($look_at, $has_time);
   $has_answer = 1 if !$is_unanswered && !$has_time;
-  # The deadline may have come during this pass, and then the next one kills.
-  resume_units() if !$is_unanswered && !($has_time && @units);
+  # The next pass kills if the deadline has come during this one, or a task follows one that was killed.
+  my $awaits_next = $passes < 6 && grep { named_after(split(' ', $_), qw(OnSuccess OnFailure)) } keys %is_cut;
+  $passes++ if !$has_time;
+  resume_units() if !$is_unanswered && !(@units && ($has_time || $awaits_next));
   report('cancelled', $_) for splice(@cancelled);
   return @units;
 }`;

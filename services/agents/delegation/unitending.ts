@@ -36,16 +36,16 @@ sub ask_by {
   return $text;
 }
 my $PULLED_BY = 'WantedBy,RequiredBy,BoundBy,UpheldBy';
-my %next_of;
+my (%next_of, %is_cut);
 sub states_of {
   my ($manager, @units) = @_;
-  my $names = '-pId,Type,RemainAfterExit,ActiveState,SubState,InvocationID,Job,FragmentPath,DefaultDependencies'
-    . ',ControlGroup,MainPID,ControlPID,ActiveEnterTimestampMonotonic,ExecCondition,ExecStartPre,CanStop'
-    . ",KillMode,OnSuccess,OnFailure,PartOf,NRestarts,StateChangeTimestampMonotonic,$PULLED_BY";
+  my $names = '-pId,LoadState,Type,RemainAfterExit,ActiveState,SubState,InvocationID,Job,FragmentPath'
+    . ',DefaultDependencies,ControlGroup,MainPID,ControlPID,ActiveEnterTimestampMonotonic,ExecCondition,ExecStartPre'
+    . ",CanStop,KillMode,OnSuccess,OnFailure,PartOf,NRestarts,StateChangeTimestampMonotonic,$PULLED_BY";
   my @paragraphs = split(/\n\n/, ask_systemd($manager, 'show', $names, '--', @units));
   my @states = grep { $_->{Id} } map { +{ /^(\w+)=(.*)/mg } } @paragraphs;
   # systemd may forget a transient unit as soon as that has ended.
-  $_->{next} = $next_of{"$manager $_->{Id}"} ||= join(' ', grep { $_ } @$_{qw(OnSuccess OnFailure)}) for @states;
+  $next_of{"$manager $_->{Id}"} = $_ for grep { $_->{LoadState} ne 'not-found' } @states;
   return @states;
 }
 sub is_over { return $_[0]{ActiveState} =~ /^(inactive|failed)$/ && !$_[0]{Job} }
@@ -118,27 +118,45 @@ sub retries_behind {
   return grep { " $_->{PartOf} " =~ / \Q$unit\E / || !is_machines($manager, $_, 9e15) } @retries;
 }
 # An instance with its name only reports on it.
+sub named_after {
+  my ($manager, $unit, @ties) = @_;
+  my $name = $unit =~ s/\.service$//r;
+  return grep { !/\@\Q$name\E\./ } map { split(' ', $next_of{"$manager $unit"}{$_}) } @ties;
+}
+# Those that its end may have started, because a stranger may run the others. A start also fails with a task before it.
 sub successors_of {
-  my $name = $_[0]{Id} =~ s/\.service$//r;
-  return grep { !/\@\Q$name\E\./ } split(' ', $_[0]{next});
+  my ($manager, $state, $has_failure) = @_;
+  my $is_inactive = $state->{ActiveState} eq 'inactive' && !$state->{Job};
+  my $may_have_failed = has_failed($manager, $state) || $is_inactive && $has_failure;
+  my $may_have_succeeded = $is_inactive || is_retry($state);
+  return named_after($manager, $state->{Id}, ('OnFailure') x !!$may_have_failed, ('OnSuccess') x !!$may_have_succeeded);
+}
+sub has_failed {
+  my ($manager, $state) = @_;
+  return $state->{ActiveState} eq 'failed' || is_retry($state) || $is_cut{"$manager $state->{Id}"}
+    || $state->{LoadState} eq 'not-found';
 }
 # The tasks that the end of these units or of their tasks has started, however indirectly.
 sub tasks_after {
   my ($manager, $since, $found, @level) = @_;
   my $listed = ask_systemd($manager, qw(list-units --type=service --plain --full));
   # The search is long, and mostly no other unit is starting.
-  my @starting = $listed =~ /^\s*(\S+\.service) +\S+ +(?:activating|inactive|failed +failed +start) /mg;
+  my @starting = $listed =~ /^\s*(\S+\.service) +\S+ +(?:(?:de)?activating|inactive|failed +failed +start) /mg;
   return if !grep { !$found->{"$manager $_"} } @starting;
   my @needed = needs_of($manager, map { $_->{Id} } @level);
   push(@level, grep { $_->{Type} eq 'oneshot' } states_of($manager, @needed)) if @needed;
-  my (%is_seen, @reached);
-  while (my @next = grep { !$is_seen{$_}++ } map { successors_of($_) } @level) {
+  my (%is_seen, %is_named, @reached);
+  while (1) {
+    my @changed = grep { ($_->{StateChangeTimestampMonotonic} || 9e15) > $since } @level;
+    my $has_failure = grep { has_failed($manager, $_) } @changed;
+    my @next = grep { !$is_named{$_}++ } map { successors_of($manager, $_, $has_failure) } @level or last;
     my @states = states_of($manager, @next, grep { !$is_seen{$_}++ } needs_of($manager, @next));
     push(@reached, @states);
     @level = grep { $_->{Type} eq 'oneshot' } @states;
   }
   my @begun = grep { $_->{ActiveState} eq 'inactive' || $_->{StateChangeTimestampMonotonic} > $since }
-    grep { is_at_work($_) && !is_machines($manager, $_, 9e15) } @reached;
+    grep { is_at_work($_) || $_->{Type} eq 'oneshot' && $_->{RemainAfterExit} eq 'no' && !is_over($_) } @reached;
+  @begun = grep { !is_machines($manager, $_, $is_named{$_->{Id}} ? 0 : 9e15) } @begun;
   $_->{is_server} = is_server($manager, $_) for @begun;
   return @begun;
 }
@@ -259,7 +277,7 @@ sub stop_all {
     ask_by('systemd-run', $manager, qw(--no-ask-password --no-block -G), "-pConflicts=$unit", 'true');
   }
 }
-my (%is_cut, @held);
+my @held;
 my ($PTRACE_SEIZE, $ALL_WITHOUT_WAITING) = (0x4206, 0x40000001);
 # systemd learns of a traced command's death only from its tracer, so it can neither run the next nor restart the unit.
 sub hold_death {

@@ -381,6 +381,18 @@ test("G13: so does a task that the end of the job starts, and one that follows t
   }
 });
 
+test("a stranger's run of a task that the job's unit names for its failure goes on", async (t) => {
+  await install("alert", "oneshot");
+  await machine.write(
+    "/etc/systemd/system/sound.service",
+    "[Unit]\nOnFailure=alert.service\n[Service]\nType=oneshot\nExecStart=sleep 1\n",
+  );
+  t.after(() => machine.run(["systemctl", "stop", "alert"]));
+  await startJob("systemctl start sound; systemctl start --no-block alert; sleep 1000");
+  await endJob("USR2");
+  assert.equal(await works(), true);
+});
+
 test("a stranger's task that the guard has paused goes on, also under runuser", async (t) => {
   const chain = `${"runuser -u root -- ".repeat(8)}sleep 4713`;
   await machine.write(
