@@ -141,6 +141,9 @@ export class Replica {
     return this.pairDriver.shots;
   }
   /** Those as a successor, with three or more voters. */
+  owedPower(): NodeId[] {
+    return this.shotDriver.owedPower();
+  }
   failedShotsAt(node: NodeId, now: Millis): number {
     return this.shotDriver.failedShotsAt(node, now);
   }

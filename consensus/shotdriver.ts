@@ -8,6 +8,7 @@ import {
   createSuccession,
   lastingFailures,
   onAnswer,
+  owedPower,
   type PowerAnswer,
   type SuccessionFacts,
   successionWarnings,
@@ -15,6 +16,7 @@ import {
 } from "../fencing/succession.ts";
 import { NEVER_SEEN } from "../fencing/types.ts";
 import type { Millis, NodeId } from "./core/types.ts";
+import type { Exposed } from "./ledger/exposure.ts";
 import { switchesOn } from "./ledger/fencepolicy.ts";
 import { findingOf } from "./ledger/outlets.ts";
 import { currentSession, hasEnded, nodeSpecOf } from "./ledger/query.ts";
@@ -77,7 +79,7 @@ export class ShotDriver {
     const { rho } = timing();
     const own = ownShot.consider(ledger, tail, rho, now);
     const outlived = [
-      ...(own === null ? [] : [own]),
+      ...(own === null ? [] : [{ ...own, ...this.heardNow(now) }]),
       ...ownShot.missed(ledger, session.incarnation, rho, now, () => this.heard(now)),
     ];
     for (const command of outlived) this.requests.proposeOwn([command], now);
@@ -122,6 +124,10 @@ export class ShotDriver {
     return heardByMajority(liveness, core.unplacedConfigurations, session, timing().suspectAfter, now);
   }
 
+  owedPower(): NodeId[] {
+    return owedPower(this.succession);
+  }
+
   failedShotsAt(node: NodeId, now: Millis): number {
     return lastingFailures(this.succession, node, now);
   }
@@ -140,6 +146,11 @@ export class ShotDriver {
       const incarnation = ledger.ended.get(node)?.incarnation ?? NEVER_SEEN;
       return [{ node, incarnation, levels, restarting: false, record: shot.index }];
     });
+  }
+
+  private heardNow(now: Millis): { heard?: readonly Exposed[] } {
+    const heard = this.shotFacts().heard(now);
+    return heard.length === 0 ? {} : { heard };
   }
 
   private heard(now: Millis): Bystander[] {

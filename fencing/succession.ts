@@ -412,6 +412,12 @@ function order(state: Succession, open: Case, what: Pick<Order, "action" | "outl
 const recentFailures = ({ failures }: Succession, now: Millis): Succession["failures"] =>
   failures.filter(({ at }) => now - at < SHOT_LIMITS.window);
 
+/** The machines that have yet to get this node's first "on". */
+export const owedPower = ({ cases }: Succession): NodeId[] =>
+  [...cases.values()].flatMap(({ step, target }) =>
+    step.type === "switch-on" && step.tries === SWITCH_ON_TRIES ? target.node : [],
+  );
+
 /** Those that no repair of a device gives back (F4). */
 export const lastingFailures = (state: Succession, node: NodeId, now: Millis): number =>
   recentFailures(state, now).filter((each) => each.node === node && each.unreached.length === 0).length;

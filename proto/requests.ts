@@ -15,6 +15,8 @@ import { keyCommandFromWire, keyCommandToWire } from "./keys.ts";
 import { mountsCommandFromWire, mountsToWire } from "./mounts.ts";
 import { sessionFromWire, sessionToWire } from "./session.ts";
 import {
+  daemonsFromWire,
+  daemonsToWire,
   outletFromWire,
   outletToWire,
   readingFromWire,
@@ -102,6 +104,7 @@ export function requestToWire(c: RequestCommand): leasehold.v1.LedgerCommand.$Pr
           node: c.node,
           index: toUint64(c.index, "a log index"),
           ...(c.bystander && { bystander: c.bystander }),
+          heard: daemonsToWire(c.heard ?? []),
         },
       };
     case "may-switch-on":
@@ -204,12 +207,13 @@ export function requestFromWire(wire: leasehold.v1.LedgerCommand): RequestComman
       };
     }
     case "shotOutlived": {
-      const { node, index, bystander } = body(wire.shotOutlived);
+      const { node, index, bystander, heard } = body(wire.shotOutlived);
       const at = logIndex(fromUint64(index, "a log index"));
       return {
         type: "shot-outlived",
         node: nodeId(name(node, "a node's name")),
         index: at,
+        ...(heard.length > 0 && { heard: daemonsFromWire(heard) }),
         ...(bystander !== "" && { bystander: nodeId(name(bystander, "a node's name")) }),
       };
     }

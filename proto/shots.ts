@@ -21,10 +21,14 @@ const findings = enumeration<Finding>("finding about an outlet", {
 });
 const nodeOf = (text: string): NodeId => nodeId(name(text, "a node's name"));
 
-const exposedFromWire = (wire: leasehold.v1.LedgerShot.Exposed): Exposed => ({
-  node: nodeOf(wire.node),
-  incarnation: incarnation(fromUint64(wire.incarnation, "an incarnation")),
-});
+export const daemonsToWire = (daemons: readonly Exposed[]) =>
+  daemons.map((each) => ({ node: each.node, incarnation: toUint64(each.incarnation, "an incarnation") }));
+
+export const daemonsFromWire = (wire: readonly leasehold.v1.LedgerShot.Exposed.$Properties[]): Exposed[] =>
+  (wire as leasehold.v1.LedgerShot.Exposed[]).map((each) => ({
+    node: nodeOf(each.node),
+    incarnation: incarnation(fromUint64(each.incarnation, "an incarnation")),
+  }));
 
 /** A command has no index yet. */
 export const shotToWire = (
@@ -47,10 +51,7 @@ export const shotToWire = (
   staysOff,
   index: toUint64(index ?? 0, "a log index"),
   bystanders: [...bystanders],
-  exposed: exposed.map((each) => ({
-    node: each.node,
-    incarnation: toUint64(each.incarnation, "an incarnation"),
-  })),
+  exposed: daemonsToWire(exposed),
   ...(wasUp && { wasUp }),
 });
 
@@ -64,7 +65,7 @@ export const shotFromWire = (wire: leasehold.v1.LedgerShot): [NodeId, ShotRecord
     index: logIndex(fromUint64(wire.index, "a log index")),
     ...(wire.bystanders.length > 0 && { bystanders: wire.bystanders.map(nodeOf) }),
     ...(wire.exposed.length > 0 && {
-      exposed: wire.exposed.map((each) => exposedFromWire(each as leasehold.v1.LedgerShot.Exposed)),
+      exposed: daemonsFromWire(wire.exposed),
     }),
     ...(wire.wasUp && { wasUp: true }),
   },

@@ -78,15 +78,25 @@ export function noteOpening(ledger: Ledger, { node, incarnation }: SessionId, bo
 }
 
 /** Call it before the target ends its record. If it has run on, any bystander that has not may have been hit. */
-export function noteOutlived(ledger: Ledger, target: NodeId, shot: ShotRecord): void {
+export function noteOutlived(
+  ledger: Ledger,
+  target: NodeId,
+  shot: ShotRecord,
+  heard: readonly Exposed[],
+): void {
   const { bystanders = [], exposed = [], index } = shot;
   const isLost = ({ node, incarnation }: Exposed): boolean => {
     const session = currentSession(ledger, node);
     return session?.id.incarnation !== incarnation || session.suspect !== null;
   };
+  // One that hears nobody has no session, and runs all the same.
+  const hasRunOn = (node: NodeId): boolean => {
+    const earlier = exposureOf(shot, node) ?? ledger.ended.get(node);
+    return heard.some((each) => each.node === node && each.incarnation === earlier?.incarnation);
+  };
   const hit = [
     ...exposed.filter(isLost).map(({ node }) => node),
     ...bystanders.filter((node) => isUpSince(ledger, target, index) && !isUpSince(ledger, node, index)),
-  ].filter((node) => !isShotToo(ledger, node));
+  ].filter((node) => !isShotToo(ledger, node) && !hasRunOn(node));
   if (hit.length > 0) endPassesOf(ledger, [target, ...hit]);
 }

@@ -41,6 +41,8 @@ export type ShotCommand =
       readonly node: NodeId;
       readonly index: LogIndex;
       readonly bystander?: NodeId;
+      /** The daemons that the node hears when it ends its record. */
+      readonly heard?: readonly Exposed[];
     }
   /** An operator no longer wants the machine to stay off. */
   | { readonly type: "may-switch-on"; readonly node: NodeId };
@@ -226,7 +228,7 @@ export function applyShot(ledger: Ledger, at: EntryPosition, command: ShotComman
         spare(ledger, node, bystander);
         return [{ type: "shot-outlived", node, bystander }];
       }
-      noteOutlived(ledger, node, before);
+      noteOutlived(ledger, node, before, command.heard ?? []);
       ledger.shots.delete(node);
       return [{ type: "shot-outlived", node }];
     case "may-switch-on": {

@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { LogIndex, Millis, NodeId } from "../../consensus/core/types.ts";
 import { switchesOn } from "../../consensus/ledger/fencepolicy.ts";
 import { currentSession, nodeSpecOf } from "../../consensus/ledger/query.ts";
-import { awayAndUntested, isConfirmedOff, reachOf } from "../../consensus/ledger/shots.ts";
+import { awayAndUntested, isConfirmedOff, reachOf, SHOTS_FROM } from "../../consensus/ledger/shots.ts";
 import type { Command, FenceAttempt, NodeSpec } from "../../consensus/ledger/types.ts";
 import { newestOf } from "../../consensus/sessions/liveness.ts";
 import { BMC_START } from "../../fencing/policy.ts";
@@ -125,6 +125,8 @@ export async function finishEarlierShots(
     if (!owed.has(node) || parts.now() < startedAt + reachOf(ledger, node)) continue;
     const proof = ledger.stops.findLast((each) => each.node === node);
     const isOwed =
+      // Below that level, this node may have missed an operator's wish.
+      ledger.level >= SHOTS_FROM &&
       proof?.kind === "fenced" &&
       proof.by === self &&
       proof.incarnation >= (ledger.ended.get(node)?.incarnation ?? 0) &&

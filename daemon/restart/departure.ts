@@ -90,6 +90,7 @@ export async function depart(deps: DepartureDeps, departure: Departure): Promise
   const services = [...holder.localGroups.values()].flatMap(({ members }) => members.filter(isService));
   await checkLimits(await sizeOfProcess("self"), services.length);
   await awaitSwitching(deps, departure);
+  await awaitOwedPower(deps, departure);
   await takeTurn(departure);
   await awaitCompletion(() => isCompleting(holder));
   if (ending.signal.aborted) return toldToStop(replica.self);
@@ -139,6 +140,14 @@ async function awaitSwitching({ loop, switching }: DepartureDeps, { say, ending 
   if (switching.size === 0) return;
   say(going("wanted", `waiting for \`leasehold fence\` to finish with ${list([...switching.keys()])}`));
   await changed(loop, SWITCHING_MS, () => switching.size === 0 || ending.signal.aborted);
+}
+
+/** Below level 4, the next process would leave the machine off (F9). */
+async function awaitOwedPower({ loop, replica }: DepartureDeps, { say, ending }: Departure): Promise<void> {
+  const owed = replica.owedPower();
+  if (owed.length === 0) return;
+  say(going("wanted", `waiting until this node has switched ${list(owed)} on again`));
+  await changed(loop, SWITCHING_MS, () => replica.owedPower().length === 0 || ending.signal.aborted);
 }
 
 /** The next process could not adopt until the timers of a longer TTL have run out (N1). */

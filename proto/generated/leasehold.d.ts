@@ -1986,6 +1986,9 @@ export namespace leasehold {
                 /** ShotOutlived bystander. */
                 bystander: string;
 
+                /** ShotOutlived heard. */
+                heard: leasehold.v1.LedgerShot.Exposed[];
+
                 /**
                  * Creates a new ShotOutlived instance using the specified properties.
                  * @param [properties] Properties to set
@@ -2047,6 +2050,9 @@ export namespace leasehold {
 
                     /** ShotOutlived bystander */
                     bystander?: string;
+
+                    /** ShotOutlived heard */
+                    heard?: leasehold.v1.LedgerShot.Exposed.$Properties[];
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

@@ -5751,6 +5751,7 @@ export const leasehold = $root.leasehold = (() => {
                  * @property {string} [node] ShotOutlived node
                  * @property {Long} [index] ShotOutlived index
                  * @property {string} [bystander] ShotOutlived bystander
+                 * @property {Array.<leasehold.v1.LedgerShot.Exposed.$Properties>} [heard] ShotOutlived heard
                  * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
                  */
 
@@ -5776,6 +5777,7 @@ export const leasehold = $root.leasehold = (() => {
                  * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
                  */
                 const ShotOutlived = function (properties) {
+                    this.heard = [];
                     if (properties)
                         for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                             if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -5805,6 +5807,14 @@ export const leasehold = $root.leasehold = (() => {
                  * @instance
                  */
                 ShotOutlived.prototype.bystander = "";
+
+                /**
+                 * ShotOutlived heard.
+                 * @member {Array.<leasehold.v1.LedgerShot.Exposed>} heard
+                 * @memberof leasehold.v1.LedgerCommand.ShotOutlived
+                 * @instance
+                 */
+                ShotOutlived.prototype.heard = $util.emptyArray;
 
                 /**
                  * Creates a new ShotOutlived instance using the specified properties.
@@ -5844,6 +5854,9 @@ export const leasehold = $root.leasehold = (() => {
                         writer.uint32(/* id 2, wireType 0 =*/16).uint64(message.index);
                     if (message.bystander != null && $Object.hasOwnProperty.call(message, "bystander") && message.bystander !== "")
                         writer.uint32(/* id 3, wireType 2 =*/26).string(message.bystander);
+                    if (message.heard != null && message.heard.length)
+                        for (let i = 0; i < message.heard.length; ++i)
+                            $root.leasehold.v1.LedgerShot.Exposed.encode(message.heard[i], writer.uint32(/* id 4, wireType 2 =*/34).fork(), _depth + 1).ldelim();
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -5915,6 +5928,14 @@ export const leasehold = $root.leasehold = (() => {
                                     delete message.bystander;
                                 continue;
                             }
+                        case 4: {
+                                if (wireType !== 2)
+                                    break;
+                                if (!(message.heard && message.heard.length))
+                                    message.heard = [];
+                                message.heard.push($root.leasehold.v1.LedgerShot.Exposed.decode(reader, reader.size(), $undefined, _depth + 1));
+                                continue;
+                            }
                         }
                         reader.skipType(wireType, _depth, tag);
                         if (!reader.discardUnknown) {
@@ -5966,6 +5987,16 @@ export const leasehold = $root.leasehold = (() => {
                     if (object.bystander != null)
                         if (typeof object.bystander !== "string" || object.bystander.length)
                             message.bystander = $String(object.bystander);
+                    if (object.heard) {
+                        if (!$Array.isArray(object.heard))
+                            throw $TypeError(".leasehold.v1.LedgerCommand.ShotOutlived.heard: array expected");
+                        message.heard = $Array(object.heard.length);
+                        for (let i = 0; i < object.heard.length; ++i) {
+                            if (!$util.isObject(object.heard[i]))
+                                throw $TypeError(".leasehold.v1.LedgerCommand.ShotOutlived.heard: object expected");
+                            message.heard[i] = $root.leasehold.v1.LedgerShot.Exposed.fromObject(object.heard[i], _depth + 1);
+                        }
+                    }
                     return message;
                 };
 
@@ -5986,6 +6017,8 @@ export const leasehold = $root.leasehold = (() => {
                     if (_depth > $util.recursionLimit)
                         throw $Error("max depth exceeded");
                     let object = {};
+                    if (options.arrays || options.defaults)
+                        object.heard = [];
                     if (options.defaults) {
                         object.node = "";
                         if ($util.Long) {
@@ -6006,6 +6039,11 @@ export const leasehold = $root.leasehold = (() => {
                             object.index = options.longs === $String ? $util.Long.prototype.toString.call(message.index) : options.longs === $Number ? new $util.LongBits(message.index.low >>> 0, message.index.high >>> 0).toNumber(true) : message.index;
                     if (message.bystander != null && $Object.hasOwnProperty.call(message, "bystander"))
                         object.bystander = message.bystander;
+                    if (message.heard && message.heard.length) {
+                        object.heard = $Array(message.heard.length);
+                        for (let j = 0; j < message.heard.length; ++j)
+                            object.heard[j] = $root.leasehold.v1.LedgerShot.Exposed.toObject(message.heard[j], options, _depth + 1);
+                    }
                     return object;
                 };
 

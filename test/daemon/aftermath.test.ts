@@ -187,7 +187,8 @@ test("F10: a tested outlet stays proven if the peer has fenced the node that fir
 });
 
 test("F9: beside a majority, a daemon gives the on that the one before owed for its own proof", async (t) => {
-  for (const [kind, by, age, isOn] of [
+  for (const [kind, by, age, isOn, level = 4] of [
+    ["fenced", beta, 60_000, false, 3],
     ["fenced", beta, 60_000, true],
     ["fenced", beta, -60_000, false],
     ["fenced", gamma, 60_000, false],
@@ -195,6 +196,7 @@ test("F9: beside a majority, a daemon gives the on that the one before owed for 
   ] as const) {
     const { state, ledger, boot } = await rack(t);
     await boot().fencing.power(order);
+    ledger.level = level;
     ledger.stops.push({ node: alpha, kind, by, incarnation: 5 } as StopRecord);
     const parts = boot();
     await finishEarlierShots(parts, new Set([alpha]), parts.now() - age);

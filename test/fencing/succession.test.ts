@@ -10,6 +10,7 @@ import {
   considerSuccession,
   createSuccession,
   onAnswer,
+  owedPower,
   type SuccessionAct,
   type SuccessionFacts,
   successionWarnings,
@@ -336,7 +337,10 @@ test("F9: without records, every on waits for a shot that it may have crossed", 
   const node = new Successor();
   node.facts = { ...node.facts, unrecordedReachOf: () => 10_000 };
   assert.equal(node.next(0, { stops: [node.proves()], targets: [] }), "nothing");
+  assert.deepEqual(owedPower(node.state), [TARGET.node]);
   assert.equal(node.next(10_000), "on");
+  node.answer(true);
+  assert.deepEqual(owedPower(node.state), []);
 });
 
 test("F3: a shot that can give no proof, because another node has gone too, is followed by an on", () => {

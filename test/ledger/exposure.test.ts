@@ -172,6 +172,20 @@ test("F10: the node that has fired reports a daemon without a session that it he
   assert.deepEqual(passes(world), ALL);
 });
 
+test("F10: so does a target that has run on", () => {
+  for (const [started, left] of [
+    [1, ALL],
+    [2, [beta]],
+  ] as const) {
+    const world = tested();
+    world.expire(session("gamma"));
+    shoot(world, alpha, { heard: [{ node: gamma, incarnation: incarnation(1) }] });
+    const heard = [{ node: gamma, incarnation: incarnation(started) }];
+    world.done({ type: "shot-outlived", node: alpha, index: world.ledger.shots.get(alpha)!.index, heard });
+    assert.deepEqual(passes(world), left);
+  }
+});
+
 test("F10: only the exposed daemon says that it has outlived a shot, and only when that has lasted", () => {
   const world = tested();
   shoot(world, alpha);

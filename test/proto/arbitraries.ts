@@ -122,7 +122,13 @@ export const commands: {
     { requiredKeys: ["type", "node", "by", "id", "lasts", "staysOff"], noNullPrototype: true },
   ),
   "shot-outlived": fc.record(
-    { type: fc.constant("shot-outlived" as const), node: anyNode, index: anyIndex, bystander: anyNode },
+    {
+      type: fc.constant("shot-outlived" as const),
+      node: anyNode,
+      index: anyIndex,
+      bystander: anyNode,
+      heard: fc.array(record({ node: anyNode, incarnation: integer.map(incarnation) }), { minLength: 1 }),
+    },
     { requiredKeys: ["type", "node", "index"], noNullPrototype: true },
   ),
   "may-switch-on": record({ type: fc.constant("may-switch-on"), node: anyNode }),
