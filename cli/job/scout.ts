@@ -38,6 +38,7 @@ sub hear_scout {
       next;
     }
     $tasks_of{$key} = @tasks ? [@tasks] : undef;
+    $was_awaited{s/ \d+$//r} = 1 for @tasks;
     # A later run of that unit is another's.
     next if @tasks || !$left_by_client{$key} || $left_by_client{$key} != $of_systemd{$key};
     delete $of_systemd{$key};

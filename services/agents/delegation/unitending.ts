@@ -36,7 +36,7 @@ sub ask_by {
   return $text;
 }
 my $PULLED_BY = 'WantedBy,RequiredBy,BoundBy,UpheldBy';
-my (%next_of, %is_cut);
+my (%next_of, %is_cut, %was_awaited);
 sub states_of {
   my ($manager, @units) = @_;
   my $names = '-pId,LoadState,Type,RemainAfterExit,ActiveState,SubState,InvocationID,Job,FragmentPath'
@@ -115,7 +115,8 @@ sub retries_behind {
   my %is_needed = map { $_ => 1 } needs_of($manager, $unit);
   @retries = grep { $is_needed{$_->{Id}} } @retries;
   $_->{is_server} = is_server($manager, $_) for @retries;
-  return grep { " $_->{PartOf} " =~ / \Q$unit\E / || !is_machines($manager, $_, 9e15) } @retries;
+  my $is_own = sub { $was_awaited{"$manager $_->{Id}"} || " $_->{PartOf} " =~ / \Q$unit\E / };
+  return grep { $is_own->() || !is_machines($manager, $_, 9e15) } @retries;
 }
 # An instance with its name only reports on it.
 sub named_after {
