@@ -32,6 +32,7 @@ export const stubReplica = () => ({
   ledger: createLedger(),
   timing: { ttl: 0, heartbeat: 0 },
   levelInLog: 1,
+  owedPower: () => [],
   configurations: [],
   arbitration: { phase: "off", peer: null },
   handOverPair: () => null,
