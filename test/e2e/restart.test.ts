@@ -10,8 +10,10 @@ import { revise } from "../lab/macmoves.ts";
 import { reloadAndRead } from "../lab/reloads.ts";
 import { inside, run, until } from "../lab/shell.ts";
 
-/** Delays of a rehearsal. With a TTL of 4 s the first leaves no margin, and the second outlasts the lease. */
-const [TIGHT_MS, TOO_SLOW_MS] = [560, 1_200];
+/** A delay of the rehearsal that outlasts the lease of 4 s. */
+const TOO_SLOW_MS = 1_200;
+/** This one only leaves no margin. The commits of a busy machine may add 4 s before the estimate exceeds the lease. */
+const TIGHT = { delay: 1_700, ttl: "12s" };
 const SETTLED_MS = 90_000;
 
 let cluster: Cluster;
@@ -211,8 +213,10 @@ story("a reload waits for a service that is stopping, and does not cut its stop 
 
 story("H3: with nowhere to go, a reload waits for an operator, who is told the cost", async () => {
   for (const node of ["beta", "gamma"]) await cluster.order(node, ["standby", node]);
+  const before = await cluster.order("alpha", ["config"]);
+  await revise(cluster, (text) => text.replace(/ttl: \w+/, `ttl: ${TIGHT.ttl}`));
   const [held, pid] = [await web(), cluster.pid("alpha")];
-  slow("alpha", TIGHT_MS);
+  slow("alpha", TIGHT.delay);
   const cost =
     /web cannot move \(beta is on standby by \S+, gamma is on standby by \S+\), and may be interrupted/;
   const { stage, text } = await reloadAndRead(cluster, "alpha");
@@ -227,6 +231,7 @@ story("H3: with nowhere to go, a reload waits for an operator, who is told the c
   assert.match(said, /^handing-over: alpha is handing over.*\ndone: alpha has restarted and keeps web\n$/m);
   assert.deepEqual(await web(), held);
   assert.doesNotMatch(await cluster.order("alpha", ["status"]), /waits for an\s+operator/);
+  await revise(cluster, () => before);
 });
 
 story(

@@ -2,7 +2,7 @@
  * Loaded into patient daemons. The file `slow` beside the node file names milliseconds by which each run of a next
  * process's rehearsal is delayed. A test thereby chooses the expected gap, and can keep a lease that no busy machine
  * loses. An older release has no rehearsal, and is slow to get ready instead.
- * Without that file, a rehearsal counts as on a quiet machine, so that other tests' load moves no group.
+ * Apart from that delay, a rehearsal counts as on a quiet machine, so that other tests' load changes no plan.
  *
  * The file `stall` names milliseconds for which a next process stands still in the gap, which no estimate foresees.
  * The file `pause` does the same for the moment after its first heartbeat.
@@ -14,28 +14,27 @@ import { Server } from "node:tls";
 
 const send = process.send?.bind(process);
 const file = join(dirname(process.argv.at(-1) ?? ""), "slow");
+const delay = existsSync(file) ? Number(readFileSync(file, "utf8")) : 0;
 
-if (send !== undefined && existsSync(file)) {
-  const delay = Number(readFileSync(file, "utf8"));
+if (send !== undefined && delay > 0) {
   const { emit } = Server.prototype;
   // Only the rehearsal's connections are no sockets.
   Server.prototype.emit = function (this: Server, name: string, ...args: unknown[]) {
     const pass = (): boolean => Reflect.apply(emit, this, [name, ...args]);
     return name !== "connection" || args[0] instanceof Socket ? pass() : Boolean(setTimeout(pass, delay));
   };
-  process.send = ((message: { readonly type?: string }, ...rest: []) => {
-    if (message.type !== "ready" || "rehearsal" in message) return send(message, ...rest);
-    setTimeout(() => send(message, ...rest), 6 * delay);
-    return true;
-  }) as NonNullable<typeof process.send>;
 }
 
 const QUIET_REHEARSAL_MS = 50;
 
-if (send !== undefined && !existsSync(file)) {
-  process.send = ((message: { readonly rehearsal?: number }, ...rest: []) => {
-    if (message.rehearsal === undefined) return send(message, ...rest);
-    return send({ ...message, rehearsal: Math.min(message.rehearsal, QUIET_REHEARSAL_MS) }, ...rest);
+if (send !== undefined) {
+  process.send = ((message: { readonly type?: string; readonly rehearsal?: number }, ...rest: []) => {
+    const { type, rehearsal } = message;
+    if (rehearsal !== undefined)
+      return send({ ...message, rehearsal: Math.min(rehearsal, delay + QUIET_REHEARSAL_MS) }, ...rest);
+    if (type !== "ready" || delay === 0) return send(message, ...rest);
+    setTimeout(() => send(message, ...rest), 6 * delay);
+    return true;
   }) as NonNullable<typeof process.send>;
 }
 
