@@ -157,6 +157,10 @@ export function watchAftermath(parts: NodeParts, propose: (command: Command) => 
   let owed = new Set<string>();
   let { move } = parts;
   let openedAt: LogIndex | undefined;
+  const giveUp = (error: Error): true => {
+    parts.log.warn(`the journal could not be written, so the next boot may end passes: ${error.message}`);
+    return true;
+  };
   const look = async (): Promise<void> => {
     if (isFirst) {
       isFirst = false;
@@ -185,7 +189,7 @@ export function watchAftermath(parts: NodeParts, propose: (command: Command) => 
       void parts.fencing.readings.record();
       await recallForOrphans(parts, dueAt);
       await finishEarlierShots(parts, owed, startedAt);
-      if (!hasOutlived) hasOutlived = await outliveEarlierOrders(parts, startedAt);
+      if (!hasOutlived) hasOutlived = await outliveEarlierOrders(parts, startedAt).catch(giveUp);
     }
     // A late shot of the last boot can still end the majority.
     if (now() < replica.validUntil) recallAt = now() + COMMIT_PATIENCE_MS;

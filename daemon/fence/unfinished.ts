@@ -18,11 +18,12 @@ export async function endPassesAfterFall(parts: NodeParts): Promise<void> {
   const { earlier } = await unjudgedTargets(fencing.journal);
   const { nodes = [] } = replica.ledger.document ?? {};
   const isExplained = nodes.filter(({ voter }) => voter).length === 2 && wasFenced(parts);
-  for (const { name } of nodes.filter(({ name }) => earlier.has(name))) {
-    for (const node of isExplained ? [] : [self, name]) fencing.findings.endPasses(node);
-    await fencing.findings.saved;
-    await fencing.noteJudged(name);
-  }
+  const targets = nodes.map(({ name }) => name).filter((name) => earlier.has(name));
+  if (targets.length === 0) return;
+  // All of them first, because the journal may be full.
+  for (const node of isExplained ? [] : [self, ...targets]) fencing.findings.endPasses(node);
+  await fencing.findings.saved;
+  for (const node of targets) await fencing.noteJudged(node);
 }
 
 /**
