@@ -10,6 +10,7 @@
 import { PERL_CGROUPS, PERL_CLOCK, SYSTEM_CALLS } from "../../services/agents/perl.ts";
 import { PERL_CLIENTS } from "./clients.ts";
 import { PERL_CONTAINER } from "./container.ts";
+import { PERL_FOLLOWERS } from "./followers.ts";
 import { PERL_SCOUT } from "./scout.ts";
 import { PERL_UNITS } from "./units.ts";
 
@@ -27,6 +28,7 @@ ${PERL_CLOCK}
 ${PERL_CGROUPS}
 ${PERL_CONTAINER}
 ${PERL_UNITS}
+${PERL_FOLLOWERS}
 ${PERL_SCOUT}
 ${PERL_CLIENTS}
 sub now { return clock() * 10 }
@@ -170,6 +172,7 @@ sub end_job {
     report('survivors', @units) if ++$tries == 3;
     sleep(1) if $tries > 1;
   }
+  lift_barriers();
   end_restarted_podmans();
   secure_podmans();
   tidy_podmans();

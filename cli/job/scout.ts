@@ -25,12 +25,14 @@ sub tell_tasks {
     my @lines = map { $found{$_}{is_server} ? "$_ " . command_of($found{$_}) : $_ } grep { $found{$_} } keys %found;
     syswrite($to_guard, join("\t", $key, @lines) . "\n")
       if @lines || !%found && ask_systemd((split(' ', $key))[0], 'show', '-pVersion') =~ /^Version=/;
+    syswrite($to_guard, ">$_\n") for grep { !$may_follow{$_}++ } all_followers($key, keys %found);
   }
 }
 sub hear_scout {
   while ($scout && is_readable($news, 0)) { $scout = 0 if !sysread($news, $unread, 65536, length $unread) }
   while ($unread =~ s/^(.*)\n//) {
     my ($key, @tasks) = split(/\t/, $1);
+    if ($key =~ s/^>//) { $may_follow{$key} = 1; next }
     if ($key =~ s/^\+//) {
       next if $of_systemd{$key};
       follow_unit(split(' ', "$key @tasks"));
@@ -102,12 +104,8 @@ sub suspects_of {
 sub to_pause { return ($of_systemd{$_[0]}[0] ? @_ : (), @{$tasks_of{$_[0]} || [$has_answer ? () : suspects_of(@_)]}) }
 # systemd waits until a child of its own has run its program. So that child must not be stopped, and no cgroup frozen.
 sub pause_units {
-  my %is_awaited = map { $_ => 1 } map { to_pause("$_") } keys %of_systemd;
-  # The death of a task starts these, long before systemd can be asked about them.
-  for my $key (keys %is_cut) {
-    my ($manager, $unit) = split(' ', $key);
-    $is_awaited{"$manager $_"} = 1 for named_after($manager, $unit, qw(OnSuccess OnFailure));
-  }
+  # A task may have ended a moment ago, and the search for what follows it is long.
+  my %is_awaited = (%of_systemd ? %may_follow : (), map { $_ => 1 } map { to_pause("$_") } keys %of_systemd);
   # A server is named with the process of its command.
   my (@cgroups, @commands);
   for my $task (keys %is_awaited) {
@@ -135,10 +133,12 @@ sub end_units {
     while ((my $left = kill_at() - now()) > 0) { return if is_readable($_[0], $left / 1000) }
     do { pause_units() } until is_readable($_[0], 0.1);
   };
+  $before_kill = \&bar_followers;
   my @units = units_left($look_at, $has_time);
+  cancel_followers();
   $has_answer = 1 if !$is_unanswered && !$has_time;
   # The next pass kills if the deadline has come during this one, or a task follows one that was killed.
-  my $awaits_next = $passes < 6 && grep { named_after(split(' ', $_), qw(OnSuccess OnFailure)) } keys %is_cut;
+  my $awaits_next = $passes < 6 && %may_follow;
   $passes++ if !$has_time;
   resume_units() if !$is_unanswered && !(@units && ($has_time || $awaits_next));
   report('cancelled', $_) for splice(@cancelled);

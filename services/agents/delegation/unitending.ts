@@ -18,7 +18,7 @@ export const WHILE_STARTING = 3;
  */
 export const PERL_ENDING = String.raw`
 my (%of_systemd, %tasks_of, $before_answer, $is_unanswered, $has_timed_out, $is_scouting, @cancelled);
-my $asked_at;
+my ($asked_at, $before_kill);
 sub monotonic_micros {
   syscall(${SYSTEM_CALLS.clock}, 1, my $time = "\0" x 16);
   my ($seconds, $nanoseconds) = unpack('l!l!', $time);
@@ -316,6 +316,7 @@ sub units_left {
   }
   my @processes = processes_of_units(@left{@due});
   $look_at->(@processes) if $look_at;
+  @processes = processes_of_units(@left{@due}) if $before_kill && $before_kill->(@due);
   # The stop cancels a start that is queued, and rules a restart out. It would also wake a paused process.
   hold_death(command_of($left{$_})) and $is_first{$_} = 0 for @due;
   stop_all(\%left, grep { $is_first{$_} } @stopped);

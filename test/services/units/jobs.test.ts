@@ -381,6 +381,42 @@ test("G13: so does a task that the end of the job starts, and one that follows t
   }
 });
 
+test("G13: a task that would follow the guard's kill never begins, and can be started afterwards", async (t) => {
+  const task = "[Service]\nType=oneshot\nExecStart=";
+  for (const [unit, text] of Object.entries({
+    "copy.service": `${task}${WORK}\n`,
+    "publish.service": `[Unit]\nRequires=copy.service\nAfter=copy.service\nOnFailure=undo.target\n${task}true\n`,
+    "undo.target": "[Unit]\nWants=undo.service\n",
+    "undo.service": `${task}touch /run/undone\n`,
+    "import.service": `[Unit]\nOnFailure=repair.service\nOnFailureJobMode=replace-irreversibly\n${task}${WORK}\n`,
+    "repair.service": `${task}touch /run/undone\n[Install]\nWantedBy=multi-user.target\n`,
+  }))
+    await machine.write(`/etc/systemd/system/${unit}`, text);
+  await machine.run(["systemctl", "enable", "repair"]);
+  t.after(() => machine.run(["systemctl", "disable", "repair"]));
+  for (const unit of ["import", "publish"]) {
+    await startJob(`systemctl start ${unit}; true`);
+    await endJob("KILL");
+    await until("the guard's end", async () => !/job-guard/.test(await machine.run(["ps", "-eo", "args"])));
+    await until("an empty queue", async () => /No jobs/.test(await machine.run(["systemctl", "list-jobs"])));
+    assert.equal(await has("/run/undone"), false, unit);
+  }
+  await machine.run(["systemctl", "start", "repair"]);
+  assert.equal(await has("/run/undone"), true);
+});
+
+test("G13: a task that follows the job's unit is also ended in its stop command", async () => {
+  const task = "[Service]\nType=oneshot\nExecStart=true\n";
+  await machine.write("/etc/systemd/system/tidy.service", `${task}ExecStopPost=${WORK}\n`);
+  await machine.write(
+    "/etc/systemd/system/export.service",
+    `[Unit]\nOnSuccess=tidy.service\n${task}ExecStart=sleep 1\n`,
+  );
+  await startJob("systemctl start export; sleep 1000");
+  await endJob("USR2");
+  assert.equal(await works(), false);
+});
+
 test("a stranger's run of a task that the job's unit names for its failure goes on", async (t) => {
   await install("alert", "oneshot");
   await machine.write(
