@@ -412,11 +412,12 @@ function order(state: Succession, open: Case, what: Pick<Order, "action" | "outl
 const recentFailures = ({ failures }: Succession, now: Millis): Succession["failures"] =>
   failures.filter(({ at }) => now - at < SHOT_LIMITS.window);
 
-/** The machines that have yet to get this node's first "on". */
+/** The machines that this node is switching off or has, and that have yet to get its first "on". */
 export const owedPower = ({ cases }: Succession): NodeId[] =>
-  [...cases.values()].flatMap(({ step, target }) =>
-    step.type === "switch-on" && step.tries === SWITCH_ON_TRIES ? target.node : [],
-  );
+  [...cases.values()].flatMap(({ step, target, underway, acceptedAt }) => {
+    const isShot = step.type === "prove" || acceptedAt !== null || underway?.action === "off";
+    return (step.type === "switch-on" ? step.tries === SWITCH_ON_TRIES : isShot) ? target.node : [];
+  });
 
 /** Those that no repair of a device gives back (F4). */
 export const lastingFailures = (state: Succession, node: NodeId, now: Millis): number =>

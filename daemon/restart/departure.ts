@@ -1,7 +1,9 @@
 /** The previous process's part of a restart: it measures, plans, moves and announces, and hands over (H2 to H5). */
+
 import type { Logger } from "pino";
 import type { NodeFile } from "../../configuration/node.ts";
 import type { Millis, NodeId } from "../../consensus/core/types.ts";
+import { SHOTS_FROM } from "../../consensus/ledger/shots.ts";
 import { type GroupName, groupName, type Ledger } from "../../consensus/ledger/types.ts";
 import type { Replica } from "../../consensus/replica.ts";
 import { heardByMajority } from "../../consensus/sessions/suspicion.ts";
@@ -90,7 +92,6 @@ export async function depart(deps: DepartureDeps, departure: Departure): Promise
   const services = [...holder.localGroups.values()].flatMap(({ members }) => members.filter(isService));
   await checkLimits(await sizeOfProcess("self"), services.length);
   await awaitSwitching(deps, departure);
-  await awaitOwedPower(deps, departure);
   await takeTurn(departure);
   await awaitCompletion(() => isCompleting(holder));
   if (ending.signal.aborted) return toldToStop(replica.self);
@@ -143,6 +144,11 @@ async function awaitSwitching({ loop, switching }: DepartureDeps, { say, ending 
 }
 
 /** Below level 4, the next process would leave the machine off (F9). */
+function whyOwing(replica: Replica): string | null {
+  const owed = replica.ledger.level < SHOTS_FROM ? replica.owedPower() : [];
+  return owed.length === 0 ? null : `it has yet to switch ${list(owed)} on again; restart afterwards`;
+}
+
 async function awaitOwedPower({ loop, replica }: DepartureDeps, { say, ending }: Departure): Promise<void> {
   const owed = replica.owedPower();
   if (owed.length === 0) return;
@@ -172,6 +178,7 @@ async function giveWay(deps: DepartureDeps, departure: Departure, next: ReadyPro
   let commit = await typicalOf(() => takeTurn(departure));
   if (commit !== null && leadsOthers(replica)) commit = asFollower(commit, sync);
   for (;;) {
+    await awaitOwedPower(deps, departure);
     await awaitOperations(holder, (groups) =>
       say(going("wanted", `waiting for the stop or start of ${list(groups)}`)),
     );
@@ -187,6 +194,7 @@ async function giveWay(deps: DepartureDeps, departure: Departure, next: ReadyPro
     const plan = planRestart(facts);
     const hazard =
       whySwitching(deps) ??
+      whyOwing(replica) ??
       whyForgotten(holder, next) ??
       hazardOf(plan.moves.length === 0 ? facts : { ...facts, gap: gapAfterMoves }, plan.moves);
     if (hazard !== null) return failed(self, hazard);

@@ -343,6 +343,15 @@ test("F9: without records, every on waits for a shot that it may have crossed", 
   assert.deepEqual(owedPower(node.state), []);
 });
 
+test("F9: an on is owed from the moment of the off order", () => {
+  const node = new Successor();
+  assert.deepEqual(owedPower(node.state), []);
+  assert.equal(node.next(0), "off");
+  assert.deepEqual(owedPower(node.state), [TARGET.node]);
+  node.answer(true);
+  assert.deepEqual(owedPower(node.state), [TARGET.node]);
+});
+
 test("F3: a shot that can give no proof, because another node has gone too, is followed by an on", () => {
   const node = new Successor();
   node.next(0);
