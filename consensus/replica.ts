@@ -448,7 +448,7 @@ export class Replica {
 
   /** Handles an operator's confirmation that a node is off. In a pair, it also lets the survivor go solo. */
   private confirm(event: Extract<ReplicaEvent, { type: "confirm-stop" }>, now: Millis): void {
-    const { id, node, typed, by } = event;
+    const { id, node, typed, by, askedWith } = event;
     const stop = stopByConfirmation(
       this.ledger,
       this.liveness,
@@ -468,7 +468,7 @@ export class Replica {
     }
     // The survivor of a pair must go solo before it can record the confirmation.
     if (verdict !== null) this.considerPair(now);
-    if (stop.ok) this.requests.propose(id, [stop.value], now);
+    if (stop.ok) this.requests.propose(id, [{ ...stop.value, ...(askedWith && { askedWith }) }], now);
   }
 
   private run(event: CoreEvent, now: Millis): void {

@@ -255,6 +255,8 @@ export type ReplicaEvent =
       readonly node: NodeId;
       readonly typed: string;
       readonly by: string;
+      /** As in a command. */
+      readonly askedWith?: string;
     }
   /** The daemon has stopped and released everything. Sends the farewell; no other event may follow. */
   | { readonly type: "farewell" }

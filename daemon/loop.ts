@@ -175,7 +175,7 @@ export class EventLoop {
 
   /** Submits an operator's confirmation that a node is off. Calls back once. */
   confirmStop(
-    confirmation: { readonly node: NodeId; readonly typed: string; readonly by: string },
+    confirmation: Omit<Extract<ReplicaEvent, { type: "confirm-stop" }>, "type" | "id">,
     done: (outcome: Outcome) => void,
   ): void {
     const id = this.outcomes.ofCaller(done);

@@ -31,6 +31,7 @@ import { heardByMajority } from "../consensus/sessions/suspicion.ts";
 import { LeaseholdError } from "../errors.ts";
 import { explain } from "../services/placement/explain.ts";
 import { watchAftermath } from "./fence/aftermath.ts";
+import { whyKeyCannotConfirm } from "./fence/clearance.ts";
 import { isHeard } from "./fence/outlets.ts";
 import { FenceRequests } from "./fence/requests.ts";
 import { KeyRegister } from "./keys/register.ts";
@@ -47,7 +48,7 @@ import { wholeGroupOf } from "./operations/includedgroups.ts";
 import { changeNodes } from "./operations/membership.ts";
 import { tryAddresses } from "./operations/nodeaddress.ts";
 import type { AskUnits } from "./operations/peerunits.ts";
-import { onBehalfOf, proposeAndWait } from "./operations/proposal.ts";
+import { askedWithOf, keyOf, onBehalfOf, proposeAndWait } from "./operations/proposal.ts";
 import { move, operate, undone } from "./operations/requests.ts";
 import { restart } from "./operations/restart.ts";
 import { rotateKeys } from "./operations/rotatekeys.ts";
@@ -174,16 +175,7 @@ export class NodeView implements ClusterView {
     const { calls, replica } = this.options.parts;
     const groups = groupsAfterWork(replica.ledger, request);
     if (calls === undefined || groups.length === 0) return begin();
-    let stop: (() => void) | null = () => {};
-    void whyNotAfterWork(replica.ledger, calls, groups).then((refusal) => {
-      if (stop === null) return;
-      if (refusal === null) stop = begin();
-      else report({ requestId: request.requestId, ...undone(refusal) });
-    });
-    return () => {
-      stop?.();
-      stop = null;
-    };
+    return unlessRefused(whyNotAfterWork(replica.ledger, calls, groups), begin, request, report);
   }
 
   changeNodes(request: ChangeNodesRequest, report: (progress: Progress) => void): () => void {
@@ -211,8 +203,17 @@ export class NodeView implements ClusterView {
   }
 
   confirmStop(request: ConfirmStopRequest, report: (progress: Progress) => void): () => void {
-    const { loop } = this.options;
-    return confirmStop((confirmation, done) => loop.confirmStop(confirmation, done), request, report);
+    const { loop, parts, proposer } = this.options;
+    const begin = () =>
+      confirmStop(
+        (confirmation, done) =>
+          loop.confirmStop({ ...confirmation, ...askedWithOf(proposer, request) }, done),
+        request,
+        report,
+      );
+    const key = keyOf(request);
+    if (key === undefined) return begin();
+    return unlessRefused(whyKeyCannotConfirm({ parts, proposer, key }), begin, request, report);
   }
 
   rotateKeys(request: RotateKeysRequest, report: (progress: Progress) => void): () => void {
@@ -300,6 +301,25 @@ export class NodeView implements ClusterView {
       alive: (session) => heardByMajority(liveness, configurations, session, timing.suspectAfter, at),
     });
   }
+}
+
+/** Begins an operation after a check that takes time. Returns a function that stops listening. */
+function unlessRefused(
+  check: Promise<string | null>,
+  begin: () => () => void,
+  { requestId }: { readonly requestId: string },
+  report: (progress: Progress) => void,
+): () => void {
+  let stop: (() => void) | null = () => {};
+  void check.then((refusal) => {
+    if (stop === null) return;
+    if (refusal === null) stop = begin();
+    else report({ requestId, ...undone(refusal) });
+  });
+  return () => {
+    stop?.();
+    stop = null;
+  };
 }
 
 const decisionReply = ({ index, term, at, text, event }: Decision): LogReply["decisions"][number] => ({

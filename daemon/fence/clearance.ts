@@ -72,12 +72,21 @@ export const remedyFor = (order: Pick<Switching, "parts" | "key">): string =>
   needsRecord(order) ? "run this with --force as root on a node, without a key" : "add --force";
 
 /** Below level 4 there is no record. Any entry brings this node's ledger up to date, also one that changes nothing. */
-async function catchUp({ parts, proposer }: Switching): Promise<boolean> {
+async function catchUp({ parts, proposer }: Pick<Switching, "parts" | "proposer">): Promise<boolean> {
   const nothing = { type: "forgive", group: groupName("no group"), node: parts.self } as const;
-  return parts.replica.leader !== null && (await proposeAndWait(proposer, [nothing], RECORD_MS)).ok;
+  return (await proposeAndWait(proposer, [nothing], RECORD_MS)).ok;
 }
 
 const NO_RECORD = "no majority can confirm that this key still counts";
+
+/** Why a key may not confirm that a node is off, or null. A confirmation acts here before it is recorded (K5). */
+export async function whyKeyCannotConfirm(
+  order: Pick<Switching, "parts" | "proposer" | "key">,
+): Promise<string | null> {
+  if (needsRecord(order) && !(await catchUp(order)))
+    return `${NO_RECORD}; try again, or run this as root on a node, without a key`;
+  return hasEnded(order.parts.replica.ledger, order.key) ? "This key is revoked." : null;
+}
 
 /** Why this node of a pair may not fire at its silent peer, or null. */
 function whyNotAlone(switching: Switching): string | null {
@@ -186,7 +195,8 @@ async function awaitRecord(switching: Switching): Promise<Millis | string> {
   const needed = whyNeeded(switching);
   if (needed !== null) return needed;
   if (ledger.level < SHOTS_FROM) {
-    if (needsRecord(switching) && !(await catchUp(switching))) return NO_RECORD;
+    if (needsRecord(switching) && (switching.parts.replica.leader === null || !(await catchUp(switching))))
+      return NO_RECORD;
     // The note of an order that is refused would hold other shots back.
     const crossing = force ? null : await whyCrossing(switching);
     if (crossing !== null) return crossing;

@@ -9,7 +9,7 @@ import { awayAndUntested, describeUntested, reachOf } from "../../consensus/ledg
 import type { Outlet } from "../../consensus/ledger/types.ts";
 import { newestOf } from "../../consensus/sessions/liveness.ts";
 import { messageOf } from "../../errors.ts";
-import { onBehalfOf, type Proposer } from "../operations/proposal.ts";
+import { keyOf, onBehalfOf, type Proposer } from "../operations/proposal.ts";
 import type { NodeParts } from "../parts.ts";
 import { canSpare, needsRecord, remedyFor } from "./clearance.ts";
 import { readJournal } from "./journal.ts";
@@ -171,7 +171,7 @@ export class FenceRequests {
       throw new Error(`${node} is silent, so its outlets cannot be compared with it`);
     const cause = { by, reason: action === "test-really" ? reason || "fence test --really" : reason };
     const control = new AbortController();
-    const { askedWith: key } = request as { askedWith?: string };
+    const key = keyOf(request);
     const manner = {
       staysOff: action === "off",
       force,

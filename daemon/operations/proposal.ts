@@ -105,11 +105,20 @@ export const proposeAndWait = (
 export const requesterOf = (proposer: Proposer, { by }: { readonly by?: string }): { by?: string } =>
   by && proposer.ledger().level >= REQUESTER_FROM_LEVEL ? { by } : {};
 
+/** The certificate of a request. It is not on the wire: the API adds it. */
+export const keyOf = (request: object): string | undefined =>
+  (request as Pick<Command, "askedWith">).askedWith;
+
+/** The `askedWith` of a command, if the level in force has that field. */
+export function askedWithOf(proposer: Proposer, request: object): Pick<Command, "askedWith"> {
+  const askedWith = keyOf(request);
+  return askedWith === undefined || proposer.ledger().level < REVOCATION_FROM_LEVEL ? {} : { askedWith };
+}
+
 /** Names the request's key in each command, because this node may not know yet that it is revoked (K5). */
 export function onBehalfOf(proposer: Proposer, request: object): Proposer {
-  // It is not on the wire: the API adds it.
-  const { askedWith } = request as Pick<Command, "askedWith">;
-  if (askedWith === undefined || proposer.ledger().level < REVOCATION_FROM_LEVEL) return proposer;
+  const { askedWith } = askedWithOf(proposer, request);
+  if (askedWith === undefined) return proposer;
   return {
     ledger: () => proposer.ledger(),
     onChange: (listener) => proposer.onChange(listener),

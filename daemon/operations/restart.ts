@@ -8,7 +8,7 @@ import type { Lease, Ledger, SessionId } from "../../consensus/ledger/types.ts";
 import type { PeerCalls } from "../../consensus/transport/calls.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { list } from "./names.ts";
-import { follow, type OperationPlan, type Proposer, type Step } from "./proposal.ts";
+import { follow, keyOf, type OperationPlan, type Proposer, type Step } from "./proposal.ts";
 import { done, going, type Stage, undone, whereNow } from "./requests.ts";
 
 /** The question starts the restart, or repeats it. The answer is every step so far. */
@@ -19,6 +19,8 @@ export interface RestartRequest {
   readonly by: string;
   /** The restart waits for an operator rather than interrupt a group. */
   readonly unattended?: boolean;
+  /** The client's certificate, because the node that was asked may have missed its revocation (K5). */
+  readonly askedWith?: string | undefined;
 }
 
 export type RestartStep = Step<Stage>;
@@ -52,7 +54,7 @@ export function restart(
   const relay = async (): Promise<void> => {
     const said = new Set<string>();
     for (let unanswered = 0; listens; await sleep(ASK_EVERY_MS)) {
-      const answer = await stepsOf(calls, node, { requestId, by, unattended });
+      const answer = await stepsOf(calls, node, { requestId, by, unattended, askedWith: keyOf(request) });
       if (!listens) return;
       if (answer === "older") {
         // In a downgrade, the next process gives that answer.

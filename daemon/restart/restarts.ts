@@ -4,6 +4,7 @@
  * order, and gives each step to the log and to the clients.
  */
 import type { Logger } from "pino";
+import { hasEnded } from "../../consensus/ledger/keys.ts";
 import { WITHDRAWAL_FROM } from "../../consensus/ledger/operations.ts";
 import { messageOf } from "../../errors.ts";
 import type { EventLoop } from "../loop.ts";
@@ -77,6 +78,7 @@ export class Restarts {
   request(request: RestartRequest): readonly RestartStep[] {
     const known = this.#stepsOf(request.requestId);
     if (known !== undefined) return known;
+    if (hasEnded(this.#deps.replica.ledger, request.askedWith)) return [undone("This key is revoked.")];
     this.#deps.log.info(`a restart was requested by ${request.by}`);
     if (this.#coming === null) {
       const isBusy = this.#runs.some(({ steps }) => steps.at(-1)?.done !== true);

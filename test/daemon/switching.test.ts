@@ -10,7 +10,7 @@ import { logIndex, nodeId } from "../../consensus/core/types.ts";
 import { OF_NODE } from "../../consensus/ledger/keys.ts";
 import { recordOf } from "../../consensus/ledger/outlets.ts";
 import { watchBystanders } from "../../daemon/fence/bystanders.ts";
-import { clearShot } from "../../daemon/fence/clearance.ts";
+import { clearShot, whyKeyCannotConfirm } from "../../daemon/fence/clearance.ts";
 import { awaitLateShot } from "../../daemon/fence/lateshots.ts";
 import type { Switching } from "../../daemon/fence/operator.ts";
 import { ownOrders } from "../../daemon/fence/otherorders.ts";
@@ -277,6 +277,20 @@ test("K5: below level 4, a key that the node's next entry shows as revoked fires
   };
   const order = { parts, node: alpha, key: `${OF_NODE}beta/1`, proposer: { propose } } as Switching;
   await assert.rejects(clearShot(order, [outlet]), /revoked/);
+});
+
+test("K5: a key confirms a stop only after an entry has shown that it is not revoked", async (t) => {
+  const parts = (await rack(t)).boot();
+  Object.assign(parts.replica, { arbitration: { peer: null } });
+  const whyNot = (learn: () => unknown) => {
+    const propose: Switching["proposer"]["propose"] = (_, done) => {
+      learn();
+      done({ ok: true, index: 1, events: [] });
+    };
+    return whyKeyCannotConfirm({ parts, key: `${OF_NODE}beta/1`, proposer: { propose } } as Switching);
+  };
+  assert.equal(await whyNot(() => {}), null);
+  assert.match(String(await whyNot(() => parts.replica.ledger.retired.add(beta))), /revoked/);
 });
 
 test("R8: a test of one alternative is refused while the other, perhaps a second supply, is off", async (t) => {

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { nodeId } from "../../consensus/core/types.ts";
+import { OF_NODE } from "../../consensus/ledger/keys.ts";
 import type { Command } from "../../consensus/ledger/types.ts";
 import { Group, type Member, NEVER, TIMING } from "./group.ts";
 import { Pair } from "./pair.ts";
@@ -63,6 +64,26 @@ test("a confirmation of a silent node is accepted only after its session has end
   await group.until("its session has ended", () => sessionOf(group.at("c"), "b") === undefined);
   assert.equal(await say(group, "c", "b", 2), "written down");
   assert.equal(group.at("a").replica.ledger.stops.at(-1)?.kind, "operator");
+});
+
+test("K5: the ledger refuses the confirmation of a key that has been revoked meanwhile", async () => {
+  const group = await three();
+  await group.stop("b");
+  await group.until("its session has ended", () => sessionOf(group.at("c"), "b") === undefined);
+  for (const name of ["a", "c"])
+    Object.assign(group.at(name).replica.ledger, { level: 4, retired: new Set([nodeId("gone")]) });
+  const askedWith = `${OF_NODE}gone/1`;
+  group.give(group.at("c"), {
+    type: "confirm-stop",
+    id: 1,
+    node: nodeId("b"),
+    typed: "b",
+    by: "op",
+    askedWith,
+  });
+  await group.until("there is an answer", () => group.at("c").outcomes.has(1));
+  const outcome = group.at("c").outcomes.get(1);
+  assert.deepEqual(outcome?.ok && outcome.events.map((event) => "code" in event && event.code), ["revoked"]);
 });
 
 test("in a pair, a confirmation is refused and has no effect if the peer is heard one way", async () => {
