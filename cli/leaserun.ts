@@ -5,7 +5,7 @@ import { isatty } from "node:tty";
 import { connectLeases, type Lease } from "../client/leases.ts";
 import type { Credentials } from "../client/wire.ts";
 import { LeaseholdError } from "../errors.ts";
-import { endUnits, stopUnits } from "../services/agents/delegation/unitending.ts";
+import { endUnits, followersAtWork, stopUnits } from "../services/agents/delegation/unitending.ts";
 import {
   containersOfJob,
   describeGuest,
@@ -188,16 +188,27 @@ export async function supervise(
     say("warning", `the processes that the command has left are killed${which}${advice}`);
     if (waits) say("waiting", "a unit's cleanup or a server's start may go on until a further signal");
   };
+  const follow = (report: string): boolean => {
+    noteUnit(report);
+    return job.follow(report);
+  };
+  let hasEnded = false;
+  /** Such a run may be a stranger's, so only a signal or the lease's end cuts it short. */
+  const awaitFollowers = async (wasWaiting = false): Promise<void> => {
+    const names =
+      stoppedBy === null && units.size > 0 ? await followersAtWork([...units.values()], name) : [];
+    if (hasEnded || isFinishing) return;
+    if (names.length === 0 && !wasWaiting) return killLeftovers();
+    if (names.length > 0 && !wasWaiting)
+      say("waiting", `${name} stays held for ${names.join(", ")}, which may follow a unit of the job`);
+    grace = setTimeout(awaitFollowers, GRACE_MS, names.length > 0);
+  };
   const forward = (signal: NodeJS.Signals): void => {
     // A command may take SIGHUP as the order to reload.
     if (signal !== "SIGHUP" || leftovers !== null) stoppedBy = signal;
     signalledAt[constants.signals[signal]] ??= performance.now();
     void killBeforeUnit();
-    if (stoppedBy !== null && units.size > 0)
-      void stopUnits([...units.values()], (report) => {
-        noteUnit(report);
-        return job.follow(report);
-      });
+    if (stoppedBy !== null && units.size > 0) void stopUnits([...units.values()], follow, name);
     if (leftovers === null) job.signal(signal, last !== undefined || lease.signal.aborted);
     else killLeftovers();
   };
@@ -207,7 +218,7 @@ export async function supervise(
   for (const signal of FORWARDED) process.on(signal, forward);
   const job = startJob({
     command: containers?.command ?? command,
-    ofGuard: containers?.ofGuard ?? { EARLIER: String(earlier) },
+    ofGuard: { ...(containers?.ofGuard ?? { EARLIER: String(earlier) }), LEASE: name },
     variables: { LEASEHOLD_LEASE: name, LEASEHOLD_TOKEN: lease.token.toString() },
     timeLeft,
     onWeakGuard: (why) => say("warning", `${why}, so only the command's process group ends with the lease`),
@@ -239,7 +250,7 @@ export async function supervise(
     onLeftovers: (names) => {
       leftovers = names;
       // A signal ends a script at once, while its worker still cleans up.
-      if (stoppedBy !== null || !linger) grace = setTimeout(killLeftovers, GRACE_MS);
+      if (stoppedBy !== null || !linger) grace = setTimeout(awaitFollowers, GRACE_MS);
     },
     onSurvivors: (pids) => {
       // A signal ends this wait, and the lease then lapses.
@@ -270,9 +281,10 @@ export async function supervise(
     return code || codeIfCut;
   } catch (error) {
     if (ids.length > 0) await killContainers(containers!, ids);
-    if (units.size > 0) await endUnits([...units.values()]);
+    if (units.size > 0) await endUnits([...units.values()], name);
     throw error;
   } finally {
+    hasEnded = true;
     clearTimeout(early);
     clearTimeout(last);
     clearTimeout(grace);

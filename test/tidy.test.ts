@@ -87,7 +87,8 @@ const ROOMS: readonly {
   // The guard of a job under a lease uses them too.
   {
     name: "guarding",
-    files: /^services\/agents\/(cgroup|perl|unguarded|delegation\/(namedcontainers|unitending))\.ts$/,
+    files:
+      /^services\/agents\/(cgroup|perl|unguarded|delegation\/(followers|namedcontainers|unitending))\.ts$/,
     pure: false,
     may: [],
   },

@@ -8,9 +8,9 @@
  * group of `leasehold`, passes signals on, and kills the job if the guard is killed.
  */
 import { PERL_CGROUPS, PERL_CLOCK, SYSTEM_CALLS } from "../../services/agents/perl.ts";
+import { PERL_BARRIER } from "./barrier.ts";
 import { PERL_CLIENTS } from "./clients.ts";
 import { PERL_CONTAINER } from "./container.ts";
-import { PERL_FOLLOWERS } from "./followers.ts";
 import { PERL_SCOUT } from "./scout.ts";
 import { PERL_UNITS } from "./units.ts";
 
@@ -28,7 +28,7 @@ ${PERL_CLOCK}
 ${PERL_CGROUPS}
 ${PERL_CONTAINER}
 ${PERL_UNITS}
-${PERL_FOLLOWERS}
+${PERL_BARRIER}
 ${PERL_SCOUT}
 ${PERL_CLIENTS}
 sub now { return clock() * 10 }
@@ -231,7 +231,7 @@ sub listen_until {
   while ($input =~ s/^(\w+) ?(.*)\n//) {
     my ($order, $rest) = ($1, $2);
     @words = map { pack('H*', $_) } split(/,/, $rest, -1) if $order eq 'run';
-    follow_unit(split(' ', $rest)) if $order eq 'unit';
+    adopt_unit(split(' ', $rest)) if $order eq 'unit';
     $is_ordered = 1 if $order eq 'finish';
     next if $order ne 'until';
     $deadline = $rest if $rest > $deadline;

@@ -8,34 +8,58 @@ import { PERL_PAUSES } from "../../services/agents/perl.ts";
  */
 export const PERL_SCOUT = String.raw`
 ${PERL_PAUSES}
-my ($scout, $news, $unread, %scouted_at, %left_by_client, %is_paused, $has_answer);
+my ($scout, $sent_at, $news, $unread, %scouted_at, %left_by_client, %is_paused, $has_answer);
 sub is_scout { return $_[0] == $scout }
+# A task's own call is followed like the job's, because its unit may be tried again after that task.
+sub tell_calls {
+  my ($to_guard, %found) = @_;
+  %of_systemd = ();
+  get("/proc/$_/comm") =~ /^(systemctl|systemd-run|run0)$/ and look_at_caller($_, "$1", 1)
+    for processes_of_units(grep { $_ } values %found);
+  syswrite($to_guard, "+$_\t@{$of_systemd{$_}}\n") for keys %of_systemd;
+}
+sub tell_followers {
+  my ($to_guard, $key, $entry, $is_at_work) = @_;
+  return if $is_traced{$key};
+  %of_systemd = ($key => $entry);
+  trace_calls($is_at_work);
+  syswrite($to_guard, '+' . s/ / +/r . "\t@{$followers{$_}}\n") for keys %followers;
+  syswrite($to_guard, ">$key\n") if $is_traced{$key};
+}
 sub tell_tasks {
   my ($to_guard, %entries) = @_;
+  my $had_calls = %of_systemd;
   $is_scouting = 1;
   for my $key (keys %entries) {
     %of_systemd = ($key => $entries{$key});
     my %found = units_at_work();
-    get("/proc/$_/comm") =~ /^(systemctl|systemd-run|run0)$/ and look_at_caller($_, "$1", 1)
-      for processes_of_units(grep { $_ } values %found);
-    delete $of_systemd{$key};
-    # A task's own call is followed like the job's, because its unit may be tried again after that task.
-    syswrite($to_guard, "+$_\t@{$of_systemd{$_}}\n") for keys %of_systemd;
+    tell_calls($to_guard, %found);
     %found = (%found, units_at_work());
     my @lines = map { $found{$_}{is_server} ? "$_ " . command_of($found{$_}) : $_ } grep { $found{$_} } keys %found;
-    syswrite($to_guard, join("\t", $key, @lines) . "\n")
-      if @lines || !%found && ask_systemd((split(' ', $key))[0], 'show', '-pVersion') =~ /^Version=/;
-    syswrite($to_guard, ">$_\n") for grep { !$may_follow{$_}++ } all_followers($key, keys %found);
+    syswrite($to_guard, join("\t", $key, @lines) . "\n") if @lines;
+    tell_followers($to_guard, $key, $entries{$key}, scalar(%found));
+    syswrite($to_guard, "$key\n")
+      if !%found && !$has_timed_out && ask_systemd((split(' ', $key))[0], 'show', '-pVersion') =~ /^Version=/;
   }
+  my %found = followers_at_work();
+  tell_calls($to_guard, %found);
+  syswrite($to_guard, "-\n") if !%found && !$had_calls;
 }
 sub hear_scout {
   while ($scout && is_readable($news, 0)) { $scout = 0 if !sysread($news, $unread, 65536, length $unread) }
   while ($unread =~ s/^(.*)\n//) {
     my ($key, @tasks) = split(/\t/, $1);
-    if ($key =~ s/^>//) { $may_follow{$key} = 1; next }
+    if ($key =~ s/^>//) { $is_traced{$key} = 1; next }
+    # Nothing is left that could start a follower.
+    if ($key eq '-') {
+      next if %of_systemd;
+      report('over', s/ / +/r) for keys %followers;
+      forget_followers();
+      next;
+    }
     if ($key =~ s/^\+//) {
       next if $of_systemd{$key};
-      follow_unit(split(' ', "$key @tasks"));
+      adopt_unit(split(' ', "$key @tasks"));
       report('unit', $key, @tasks);
       next;
     }
@@ -43,7 +67,7 @@ sub hear_scout {
     $was_awaited{s/ \d+$//r} = 1 for @tasks;
     # A later run of that unit is another's.
     next if @tasks || !$left_by_client{$key} || $left_by_client{$key} != $of_systemd{$key};
-    delete $of_systemd{$key};
+    delete $_->{$key} for \%of_systemd, \%called_since;
     report('over', $key);
   }
 }
@@ -62,7 +86,9 @@ sub send_scout {
   my @left = grep { !$since{$_} && $of_systemd{$_}[0] != ${DOOMED} } keys %of_systemd;
   push(@due, grep { $left_by_client{$_} != $of_systemd{$_} || $now - $scouted_at{$_} > 1000 } @left);
   %left_by_client = map { $_ => $of_systemd{$_} } @left;
-  return if !@due;
+  my $may_be_followed = !%of_systemd || grep { run_of(split) ne '-' } keys %followers;
+  return if !@due && !(%followers && $may_be_followed && $now > $sent_at + 1000);
+  $sent_at = $now;
   pipe($news, my $to_guard) or return;
   $scouted_at{$_} = $now for @due;
   ($scout, $unread) = (fork() // return, '');
@@ -88,14 +114,17 @@ sub text_of_unit {
   my @names = ($unit, $unit =~ s/\@.*\./\@./r);
   return join("\n", map { my $folder = $_; map { get("$folder/$_") } @names } @folders, "$runtime/transient");
 }
+sub has_begun_since {
+  my ($since, $manager, $unit) = @_;
+  my $began_at = (lstat(runtime_of($manager) . "/units/invocation:$unit"))[9];
+  return $began_at >= time() - (monotonic_micros() - $since) / 1e6 - 2;
+}
 # Before the scout has named anything, the files stand in: the unit itself, and any task that has begun since the call.
 sub suspects_of {
   my ($manager, $named) = split(' ', $_[0]);
   my $since = $of_systemd{$_[0]}[2] or return;
-  my ($runs, $called_at) = (runtime_of($manager) . '/units', time() - (monotonic_micros() - $since) / 1e6 - 2);
-  opendir(my $folder, $runs) or return;
-  my @begun = grep { (lstat("$runs/invocation:$_"))[9] >= $called_at } map { /^invocation:(.*\.service)$/ }
-    readdir($folder);
+  opendir(my $folder, runtime_of($manager) . '/units') or return;
+  my @begun = grep { has_begun_since($since, $manager, $_) } map { /^invocation:(.*\.service)$/ } readdir($folder);
   return map { "$manager $_" } grep {
     my $text = /^(systemd-|dbus|leasehold)/ ? '' : text_of_unit($manager, $_);
     $text =~ /^\s*Type\s*=\s*oneshot/m || $_ eq $named && $text =~ /^\s*Exec(StartPre|Condition)\s*=/m;
@@ -104,8 +133,8 @@ sub suspects_of {
 sub to_pause { return ($of_systemd{$_[0]}[0] ? @_ : (), @{$tasks_of{$_[0]} || [$has_answer ? () : suspects_of(@_)]}) }
 # systemd waits until a child of its own has run its program. So that child must not be stopped, and no cgroup frozen.
 sub pause_units {
-  # A task may have ended a moment ago, and the search for what follows it is long.
-  my %is_awaited = (%of_systemd ? %may_follow : (), map { $_ => 1 } map { to_pause("$_") } keys %of_systemd);
+  my @following = grep { has_begun_since($followers{$_}[0], split) } keys %followers;
+  my %is_awaited = map { $_ => 1 } @following, map { to_pause("$_") } keys %of_systemd;
   # A server is named with the process of its command.
   my (@cgroups, @commands);
   for my $task (keys %is_awaited) {
@@ -138,7 +167,7 @@ sub end_units {
   cancel_followers();
   $has_answer = 1 if !$is_unanswered && !$has_time;
   # The next pass kills if the deadline has come during this one, or a task follows one that was killed.
-  my $awaits_next = $passes < 6 && %may_follow;
+  my $awaits_next = $passes < 6 && %followers;
   $passes++ if !$has_time;
   resume_units() if !$is_unanswered && !(@units && ($has_time || $awaits_next));
   report('cancelled', $_) for splice(@cancelled);

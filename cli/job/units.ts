@@ -15,12 +15,12 @@ const OTHER_VALUE =
 /** For the guard. */
 export const PERL_UNITS = String.raw`
 ${PERL_ENDING}
-sub has_units { return scalar(keys %of_systemd) }
+sub has_units { return keys(%of_systemd) + keys(%followers) }
 # The guard must not wait for systemd, so a child stands for the units among the job's processes.
 my $has_stand_in;
 sub start_stand_in {
-  return 0 if !%of_systemd || $has_stand_in++;
-  local $0 = (split(' ', (keys %of_systemd)[0]))[1];
+  return 0 if !has_units() || $has_stand_in++;
+  local $0 = (split(' ', (keys %of_systemd, keys %followers)[0]))[1];
   my $pid = fork() // return 0;
   # The kill goes to its process group, which must not be the guard's.
   setpgrp($pid, $pid);
@@ -29,7 +29,7 @@ sub start_stand_in {
   select(undef, undef, undef, 0.2) while units_at_work();
   exit 0;
 }
-sub follow_unit { ($of_systemd{"$_[0] $_[1]"}, $has_stand_in) = ([@_[2 .. $#_]], 0) }
+sub adopt_unit { follow_unit(@_); $has_stand_in = 0 }
 # Only the client knows the name that it has made up. One that waits for the end asks the bus for that unit's news.
 sub unit_of_runner {
   my ($pid, $manager, $program) = @_;
@@ -82,6 +82,10 @@ sub look_at_caller {
     $waiting_since{$key} = $since / 1000;
     next if $of_systemd{$key} && ("@{$of_systemd{$key}}" eq "@found" || $of_systemd{$key}[0] == ${DOOMED});
     $of_systemd{$key} = [@found];
+    delete $is_traced{$key};
+    $called_since{$key} //= $since;
+    # It may be gone before systemd is asked.
+    $last_state{$key} = { get(runtime_of($manager) . "/transient/$unit") =~ /^(On\w+)=(.*)/mg } if $is_runner;
     report('unit', $key, @found) if !$is_last;
   }
 }`;

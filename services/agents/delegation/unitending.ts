@@ -2,6 +2,7 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { PERL_CGROUPS, SYSTEM_CALLS } from "../perl.ts";
+import { PERL_FOLLOWERS } from "./followers.ts";
 
 const LAST_RESORT_MS = 30_000;
 const CLIENT = /^(systemctl|systemd-run|run0|docker|nerdctl|podman)/;
@@ -26,7 +27,11 @@ sub monotonic_micros {
 }
 sub runtime_of { return $_[0] eq '--user' ? "/run/user/$>/systemd" : '/run/systemd' }
 sub run_of { return readlink(runtime_of($_[0]) . "/units/invocation:$_[1]") || '-' }
-sub ask_systemd { return ask_by('systemctl', '--no-ask-password', @_) }
+# In a list, "show" quotes a name that has an escape.
+sub ask_systemd {
+  my $text = ask_by('systemctl', '--no-ask-password', @_);
+  return $_[1] eq 'show' ? $text =~ s{"([^"\s]+)"}{$1 =~ s/\\(.)/$1/gr}ger : $text;
+}
 sub ask_by {
   local ($ENV{XDG_RUNTIME_DIR}, $/) = ("/run/user/$>", undef);
   open(my $answer, '-|', 'sh', '-c', 'exec timeout -s KILL 10 "$@" 2>&1 </dev/null', 'sh', @_) or return '';
@@ -36,23 +41,24 @@ sub ask_by {
   return $text;
 }
 my $PULLED_BY = 'WantedBy,RequiredBy,BoundBy,UpheldBy';
-my (%next_of, %is_cut, %was_awaited);
+my (%last_state, %is_cut, %was_awaited, %followers, %is_traced, %called_since);
 sub states_of {
   my ($manager, @units) = @_;
   my $names = '-pId,LoadState,Type,RemainAfterExit,ActiveState,SubState,InvocationID,Job,FragmentPath'
     . ',DefaultDependencies,ControlGroup,MainPID,ControlPID,ActiveEnterTimestampMonotonic,ExecCondition,ExecStartPre'
-    . ",CanStop,KillMode,OnSuccess,OnFailure,PartOf,NRestarts,StateChangeTimestampMonotonic,$PULLED_BY";
+    . ",CanStop,KillMode,OnSuccess,OnFailure,PartOf,NRestarts,StateChangeTimestampMonotonic,$PULLED_BY"
+    . ',InactiveExitTimestampMonotonic,ExecStart';
   my @paragraphs = split(/\n\n/, ask_systemd($manager, 'show', $names, '--', @units));
   my @states = grep { $_->{Id} } map { +{ /^(\w+)=(.*)/mg } } @paragraphs;
   # systemd may forget a transient unit as soon as that has ended.
-  $next_of{"$manager $_->{Id}"} = $_ for grep { $_->{LoadState} ne 'not-found' } @states;
+  $last_state{"$manager $_->{Id}"} = $_ for grep { $_->{LoadState} ne 'not-found' } @states;
   return @states;
 }
 sub is_over { return $_[0]{ActiveState} =~ /^(inactive|failed)$/ && !$_[0]{Job} }
 sub needs_of {
-  my ($manager, @units, %is_seen) = @_;
+  my ($manager, $kinds, @units, %is_seen) = @_;
   my $tree = ask_systemd($manager, qw(list-dependencies --all --plain --full --), @units);
-  return grep { !$is_seen{$_}++ } $tree =~ / (\S+\.service)$/mg;
+  return grep { !$is_seen{$_}++ } $tree =~ / (\S+\.(?:$kinds))$/mg;
 }
 my %above;
 sub boot_starts {
@@ -102,7 +108,7 @@ sub entry_of {
 sub tasks_before {
   my ($manager, $unit, $job) = @_;
   my %is_starting = map { $_ => 1 } ask_systemd($manager, 'list-jobs', '--full') =~ /(\S+\.service) +(?:re)?start /g;
-  my @needed = grep { $_ ne $unit && delete $is_starting{$_} } needs_of($manager, $unit) or return;
+  my @needed = grep { $_ ne $unit && delete $is_starting{$_} } needs_of($manager, 'service', $unit) or return;
   return grep { is_at_work($_) && !is_machines($manager, $_, $job) } states_of($manager, @needed);
 }
 # The start has stopped waiting for a task that has failed, and systemd runs that again.
@@ -112,55 +118,13 @@ sub retries_behind {
   my @others = grep { $_ ne $unit } $starting =~ /^\s*(\S+\.service) /mg or return;
   my @retries = grep { is_retry($_) && is_at_work($_) && $_->{StateChangeTimestampMonotonic} > $since }
     states_of($manager, @others) or return;
-  my %is_needed = map { $_ => 1 } needs_of($manager, $unit);
+  my %is_needed = map { $_ => 1 } needs_of($manager, 'service', $unit);
   @retries = grep { $is_needed{$_->{Id}} } @retries;
   $_->{is_server} = is_server($manager, $_) for @retries;
   my $is_own = sub { $was_awaited{"$manager $_->{Id}"} || " $_->{PartOf} " =~ / \Q$unit\E / };
   return grep { $is_own->() || !is_machines($manager, $_, 9e15) } @retries;
 }
-# An instance with its name only reports on it.
-sub named_after {
-  my ($manager, $unit, @ties) = @_;
-  my $name = $unit =~ s/\.service$//r;
-  return grep { !/\@\Q$name\E\./ } map { split(' ', $next_of{"$manager $unit"}{$_}) } @ties;
-}
-# Those that its end may have started, because a stranger may run the others. A start also fails with a task before it.
-sub successors_of {
-  my ($manager, $state, $has_failure) = @_;
-  my $is_inactive = $state->{ActiveState} eq 'inactive' && !$state->{Job};
-  my $may_have_failed = has_failed($manager, $state) || $is_inactive && $has_failure;
-  my $may_have_succeeded = $is_inactive || is_retry($state);
-  return named_after($manager, $state->{Id}, ('OnFailure') x !!$may_have_failed, ('OnSuccess') x !!$may_have_succeeded);
-}
-sub has_failed {
-  my ($manager, $state) = @_;
-  return $state->{ActiveState} eq 'failed' || is_retry($state) || $is_cut{"$manager $state->{Id}"}
-    || $state->{LoadState} eq 'not-found';
-}
-# The tasks that the end of these units or of their tasks has started, however indirectly.
-sub tasks_after {
-  my ($manager, $since, $found, @level) = @_;
-  my $listed = ask_systemd($manager, qw(list-units --type=service --plain --full));
-  # The search is long, and mostly no other unit is starting.
-  my @starting = $listed =~ /^\s*(\S+\.service) +\S+ +(?:(?:de)?activating|inactive|failed +failed +start) /mg;
-  return if !grep { !$found->{"$manager $_"} } @starting;
-  my @needed = needs_of($manager, map { $_->{Id} } @level);
-  push(@level, grep { $_->{Type} eq 'oneshot' } states_of($manager, @needed)) if @needed;
-  my (%is_seen, %is_named, @reached);
-  while (1) {
-    my @changed = grep { ($_->{StateChangeTimestampMonotonic} || 9e15) > $since } @level;
-    my $has_failure = grep { has_failed($manager, $_) } @changed;
-    my @next = grep { !$is_named{$_}++ } map { successors_of($manager, $_, $has_failure) } @level or last;
-    my @states = states_of($manager, @next, grep { !$is_seen{$_}++ } needs_of($manager, @next));
-    push(@reached, @states);
-    @level = grep { $_->{Type} eq 'oneshot' } @states;
-  }
-  my @begun = grep { $_->{ActiveState} eq 'inactive' || $_->{StateChangeTimestampMonotonic} > $since }
-    grep { is_at_work($_) || $_->{Type} eq 'oneshot' && $_->{RemainAfterExit} eq 'no' && !is_over($_) } @reached;
-  @begun = grep { !is_machines($manager, $_, $is_named{$_->{Id}} ? 0 : 9e15) } @begun;
-  $_->{is_server} = is_server($manager, $_) for @begun;
-  return @begun;
-}
+${PERL_FOLLOWERS}
 # Any other scope may be a container that the task has only entered.
 sub sessions_of { return map { get("/proc/$_/cgroup") =~ m{^0::(.*/(?:session-|run-|snap\.)[^/\n]+\.scope)}m } @_ }
 # With those that su, sudo or PAMName= has taken to a login session, which may be the main process. Of a server, only
@@ -210,13 +174,8 @@ sub awaited_of {
 }
 # Their states, by "MANAGER UNIT". It is undefined for one that runs while systemd does not answer.
 sub units_at_work {
-  my (%found, %doomed, %earlier, %first_at);
+  my (%found, %doomed);
   $asked_at = monotonic_micros();
-  my $look_after = sub {
-    my ($manager, $state, $since) = @_;
-    push(@{$earlier{$manager}}, $state);
-    $first_at{$manager} = $since if $since < ($first_at{$manager} //= $since);
-  };
   for my $key (keys %of_systemd) {
     my (($manager, $unit), @entry) = (split(' ', $key), @{$of_systemd{$key}});
     if ($entry[0] == ${DOOMED}) { push(@{$doomed{$manager}}, $unit); next }
@@ -226,9 +185,7 @@ sub units_at_work {
     my @awaited = map { awaited_of($manager, $_, @entry) } @states;
     # The scout's news must not wait for these questions.
     my @before = $is_scouting && @awaited || $entry[0] == ${WHILE_STARTING} ? () : @states;
-    my $since = $entry[2];
-    my @later = map { retries_behind($manager, $_->{Id}, $since) } @before;
-    $look_after->($manager, $_, $since) for @before;
+    my @later = map { retries_behind($manager, $_->{Id}, $entry[2]) } @before;
     $found{"$manager $_->{Id}"} = $_ for @later, @awaited;
   }
   for my $manager (keys %doomed) {
@@ -236,16 +193,17 @@ sub units_at_work {
     my @may_run = grep { $has_timed_out || run_of($manager, $_) ne '-' } @{$doomed{$manager}};
     $found{"$manager $_"} //= undef for @states ? () : @may_run;
     $found{"$manager $_->{Id}"} = $_ for map { awaited_of($manager, $_, ${DOOMED}) } @states;
-    # A stop or a kill is a failure to systemd, and starts what OnFailure= names.
-    for my $state (grep { is_over($_) } @states) {
-      my $since = ($of_systemd{"$manager $state->{Id}"} || [])->[2] or next;
-      $look_after->($manager, $state, $since);
-    }
   }
-  for my $manager (keys %earlier) {
-    $found{"$manager $_->{Id}"} //= $_ for tasks_after($manager, $first_at{$manager}, \%found, @{$earlier{$manager}});
+  if (!$is_scouting) {
+    trace_calls(scalar(%found));
+    %found = (followers_at_work(), %found);
   }
   return my @all = with_sessions(%found);
+}
+# The name of a follower has a plus before it.
+sub follow_unit {
+  my ($manager, $unit, @entry) = @_;
+  if ($unit =~ s/^\+//) { note_follower("$manager $unit", @entry) } else { $of_systemd{"$manager $unit"} = [@entry] }
 }
 sub order_all {
   my ($order, @keys) = @_;
@@ -300,7 +258,8 @@ sub units_left {
   my @transient = grep { -e runtime_of((split)[0]) . '/transient/' . (split)[1] } @ended;
   my @known = grep { $left{$_} } keys %left;
   $is_unanswered = @known < keys %left;
-  $of_systemd{$_} = entry_of($_, $left{$_}) for @known;
+  ($of_systemd{$_}, $is_traced{$_}) = (entry_of($_, $left{$_}), 1) for @known;
+  forget_followers() if !%left;
   my @overdue = grep { !$may_clean_up || !may_finish($left{$_}) } @known;
   # A server that still stops for its restart may be saving its data.
   my @due = grep { !$left{$_}{is_server} || $left{$_}{ActiveState} ne 'deactivating' || $is_cut{$_} } @overdue;
@@ -316,7 +275,7 @@ sub units_left {
   }
   my @processes = processes_of_units(@left{@due});
   $look_at->(@processes) if $look_at;
-  @processes = processes_of_units(@left{@due}) if $before_kill && $before_kill->(@due);
+  @processes = processes_of_units(@left{@due}) if @due && $before_kill && $before_kill->();
   # The stop cancels a start that is queued, and rules a restart out. It would also wake a paused process.
   hold_death(command_of($left{$_})) and $is_first{$_} = 0 for @due;
   stop_all(\%left, grep { $is_first{$_} } @stopped);
@@ -328,7 +287,7 @@ sub units_left {
   return map { (split)[1] } keys %left;
 }`;
 
-const TABLE = String.raw`/^(\S+ \S+) (.*)/ and $of_systemd{$1} = [split(' ', $2)] for @ARGV;`;
+const TABLE = "follow_unit(split) for @ARGV;";
 const scriptWith = (code: string): string => [PERL_CGROUPS, PERL_ENDING, TABLE, code].join("\n");
 /** A whole program. Its arguments are the table's entries, as `withUnits` takes them. */
 export const END_UNITS = scriptWith(`
@@ -344,9 +303,12 @@ do {
   select(undef, undef, undef, 0.01) if $is_left;
 } while ($is_left);`);
 
-/** Each of `reports` is as the guard has given it. */
-function withUnits(reports: readonly string[], script: string): Promise<{ stdout: string }> {
-  const options = { env: { PATH: "/usr/bin:/bin" }, timeout: LAST_RESORT_MS };
+/** Each of `reports` is as the guard has given it. `lease` is the name of a job's lease, and empty for a member. */
+function withUnits(reports: readonly string[], script: string, lease: string): Promise<{ stdout: string }> {
+  const options = {
+    env: { PATH: "/usr/bin:/bin", LEASE: lease },
+    timeout: LAST_RESORT_MS,
+  };
   return promisify(execFile)("perl", ["-e", script, "--", ...reports], options);
 }
 
@@ -368,18 +330,25 @@ for my $key (grep { $at_work{$_} } keys %at_work) {
  * Passes a signal for the job on. The stop cancels the starts by which the guard would find these units, so `follow`
  * gets a report of each first, and says whether the guard has it. The guard's kill follows in any case.
  */
-export async function stopUnits(reports: readonly string[], follow: (report: string) => boolean) {
-  const { stdout } = await withUnits(reports, scriptWith(LIST_AT_WORK)).catch(() => ({ stdout: "" }));
+export async function stopUnits(reports: readonly string[], follow: (report: string) => boolean, lease = "") {
+  const { stdout } = await withUnits(reports, scriptWith(LIST_AT_WORK), lease).catch(() => ({ stdout: "" }));
   const found = [...stdout.matchAll(/^(.*) (\d)$/gm)].map(([, report = "", mayStop]) =>
     follow(report) && mayStop === "1" ? report : [],
   );
   const stop = "order_all(['stop', '--no-block'], keys %of_systemd);";
-  await withUnits(found.flat(), scriptWith(stop)).catch(() => {});
+  await withUnits(found.flat(), scriptWith(stop), lease).catch(() => {});
+}
+
+/** The names of the followers that are at work. */
+export async function followersAtWork(reports: readonly string[], lease: string): Promise<string[]> {
+  const list = "trace_calls(0); my %found = followers_at_work(); print((split)[1], $/) for sort keys %found;";
+  const { stdout } = await withUnits(reports, scriptWith(list), lease).catch(() => ({ stdout: "" }));
+  return stdout.split("\n").filter(Boolean);
 }
 
 /** Kills them without a guard, and returns whether systemd has confirmed their end. */
-export function endUnits(reports: readonly string[]): Promise<boolean> {
-  return withUnits(reports, END_UNITS).then(
+export function endUnits(reports: readonly string[], lease = ""): Promise<boolean> {
+  return withUnits(reports, END_UNITS, lease).then(
     () => true,
     () => false,
   );

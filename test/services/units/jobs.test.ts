@@ -387,14 +387,16 @@ test("G13: a task that would follow the guard's kill never begins, and can be st
     "copy.service": `${task}${WORK}\n`,
     "publish.service": `[Unit]\nRequires=copy.service\nAfter=copy.service\nOnFailure=undo.target\n${task}true\n`,
     "undo.target": "[Unit]\nWants=undo.service\n",
-    "undo.service": `${task}touch /run/undone\n`,
+    "undo.service": `${task}touch /run/undone\n[Install]\nWantedBy=multi-user.target\n`,
+    "dump@.service": `[Unit]\nOnFailure=revert@%i.service\n${task}${WORK}\n`,
+    "revert@.service": `${task}touch /run/undone\n`,
     "import.service": `[Unit]\nOnFailure=repair.service\nOnFailureJobMode=replace-irreversibly\n${task}${WORK}\n`,
     "repair.service": `${task}touch /run/undone\n[Install]\nWantedBy=multi-user.target\n`,
   }))
     await machine.write(`/etc/systemd/system/${unit}`, text);
-  await machine.run(["systemctl", "enable", "repair"]);
-  t.after(() => machine.run(["systemctl", "disable", "repair"]));
-  for (const unit of ["import", "publish"]) {
+  await machine.run(["systemctl", "enable", "repair", "undo"]);
+  t.after(() => machine.run(["systemctl", "disable", "repair", "undo"]));
+  for (const unit of ["import", "publish", "dump@$(systemd-escape my-db)"]) {
     await startJob(`systemctl start ${unit}; true`);
     await endJob("KILL");
     await until("the guard's end", async () => !/job-guard/.test(await machine.run(["ps", "-eo", "args"])));
@@ -417,16 +419,48 @@ test("G13: a task that follows the job's unit is also ended in its stop command"
   assert.equal(await works(), false);
 });
 
-test("a stranger's run of a task that the job's unit names for its failure goes on", async (t) => {
-  await install("alert", "oneshot");
+test("G13: a follower ends with the job although its cause is no longer to be seen", async () => {
+  await install("cleanup", "oneshot");
+  const flaky = "sh -c 'sleep 1; rm /run/tried || ! touch /run/tried'";
+  for (const [unit, text] of Object.entries({
+    flaky: `[Unit]\nOnFailure=cleanup.service\n[Service]\nType=oneshot\nExecStart=${flaky}\n`,
+    broken: "[Service]\nType=notify\nExecStart=sleep 1\n",
+    needy:
+      "[Unit]\nRequires=broken.service\nAfter=broken.service\nOnFailure=cleanup.service\n[Service]\nExecStart=true\n",
+  }))
+    await machine.write(`/etc/systemd/system/${unit}.service`, text);
+  for (const line of ["systemctl start flaky || systemctl start flaky", "systemctl start needy"]) {
+    await startJob(`${line}; sleep 1000`);
+    await endJob("USR2");
+    assert.equal(await works(), false, line);
+  }
+});
+
+test("a follower's run may be a stranger's, so the job's normal end waits for it", async () => {
+  const task = "[Service]\nType=oneshot\nExecStart=";
+  await machine.write("/etc/systemd/system/alert.service", `${task}sleep 9\nExecStart=touch /run/alerted\n`);
   await machine.write(
     "/etc/systemd/system/sound.service",
-    "[Unit]\nOnFailure=alert.service\n[Service]\nType=oneshot\nExecStart=sleep 1\n",
+    `[Unit]\nOnFailure=alert.service\n${task}sleep 1\n`,
   );
-  t.after(() => machine.run(["systemctl", "stop", "alert"]));
-  await startJob("systemctl start sound; systemctl start --no-block alert; sleep 1000");
-  await endJob("USR2");
-  assert.equal(await works(), true);
+  await machine.write("/run/supervising.mjs", SUPERVISING);
+  const line = "systemctl start --no-block alert; systemctl start sound";
+  await machine.run([process.execPath, "/run/supervising.mjs", "sh", "-c", line]);
+  assert.equal(await has("/run/alerted"), true);
+});
+
+test("a follower that asks for the job's lease is neither awaited nor ended", async (t) => {
+  const task = "[Service]\nType=oneshot\nExecStart=";
+  await machine.write("/run/leasehold.sh", "bash -c 'exec -a \"leasehold lease job --\" sleep 4714'\n");
+  await machine.write("/etc/systemd/system/queued.service", `${task}sh /run/leasehold.sh\n`);
+  await machine.write(
+    "/etc/systemd/system/first.service",
+    `[Unit]\nOnSuccess=queued.service\n${task}sleep 1\n`,
+  );
+  await machine.write("/run/supervising.mjs", SUPERVISING);
+  t.after(() => machine.run(["systemctl", "stop", "queued"]));
+  await machine.run([process.execPath, "/run/supervising.mjs", "sh", "-c", "systemctl start first; sleep 1"]);
+  assert.equal((await machine.run(["systemctl", "show", "-PActiveState", "queued"])).trim(), "activating");
 });
 
 test("a stranger's task that the guard has paused goes on, also under runuser", async (t) => {

@@ -1,0 +1,91 @@
+/**
+ * The followers of a job's units: the tasks that their end may start by OnFailure= or OnSuccess=, however indirectly
+ * (G13). systemd does not say who has started a run, and a second call or reset-failed erases a failure. So the
+ * followers are read from the units' settings alone, and each run that has begun since the call counts.
+ */
+
+/** The guard sees a call a little after it was made. */
+const SLACK_MICROS = 1_000_000;
+
+/**
+ * A part of `PERL_ENDING`. `%followers` has, by "MANAGER UNIT": the time from which a run counts, and 1 for a server,
+ * of which only the preparation does. It stays empty for a member, whose followers `apply` has judged.
+ */
+export const PERL_FOLLOWERS = String.raw`
+# An instance with its name only reports on it.
+sub named_after {
+  my ($manager, $unit) = @_;
+  my ($name, $state) = ($unit =~ s/\.\w+$//r, $last_state{"$manager $unit"} || {});
+  return grep { !/\@\Q$name\E\./ } split(' ', "$state->{OnSuccess} $state->{OnFailure}");
+}
+# Such a follower waits for the job's end by itself, so the job must not wait for it.
+sub takes_lease { return scalar($_[0] =~ tr/\0/ /r =~ m{(leasehold|cli/main\.js) (.* )?lease (.* )?\Q$ENV{LEASE}\E }) }
+sub note_follower {
+  my ($key, $since, $is_server) = @_;
+  $followers{$key} = [$since, $is_server + 0] if !$followers{$key} || $since < $followers{$key}[0];
+}
+# Returns whether systemd has answered.
+sub trace_followers {
+  my ($manager, $since, @called) = @_;
+  my (%is_seen, %is_named, $is_booting);
+  my $with_needs = sub {
+    my @given = states_of($manager, @_) or return;
+    my @needs = grep { !$is_seen{$_}++ } needs_of($manager, 'service|target|mount', @_);
+    # What was up before the call is not started, and does not end with the job.
+    my $is_old = sub { $_->{ActiveState} eq 'active' && $_->{ActiveEnterTimestampMonotonic} < $since };
+    return (@given, grep { !$is_old->() } @needs ? states_of($manager, @needs) : ());
+  };
+  my @level = $with_needs->(@called);
+  %is_seen = ();
+  while (!$has_timed_out) {
+    my @next = grep { !$is_named{$_}++ } map { named_after($manager, $_->{Id}) } @level or return 1;
+    $is_booting //= ask_systemd($manager, 'is-system-running') =~ /^(initializing|starting)/;
+    @level = $with_needs->(@next);
+    for my $state (grep { $_->{Type} eq 'oneshot' || $_->{ExecCondition} || $_->{ExecStartPre} } @level) {
+      my $is_wrapped = $state->{ExecStart} =~ /path=\S*leasehold ;/ && takes_lease($state->{ExecStart});
+      next if $is_wrapped && !$state->{ExecCondition} && !$state->{ExecStartPre};
+      next if is_machines($manager, $state, $is_booting && !$is_named{$state->{Id}} ? 9e15 : 0);
+      note_follower("$manager $state->{Id}", $since, is_server($manager, $state));
+    }
+  }
+  return 0;
+}
+# The services that are queued, starting or stopping. One call, because a follower may just hand on to the next.
+sub busy_services {
+  my ($manager) = @_;
+  my $listed = ask_systemd($manager, qw(list-units --type=service --plain --full));
+  return $listed =~ /^\s*(\S+\.service) +\S+ +(?:(?:de)?activating|inactive|failed +failed +start) /mg;
+}
+# The search is long, and needless once the call is over and no service is busy.
+sub trace_calls {
+  my ($is_at_work) = @_;
+  return if $ENV{LEASE} eq '';
+  for my $manager (qw(--system --user)) {
+    my @keys = grep { /^$manager / && $of_systemd{$_}[2] && !$is_traced{$_} } keys %of_systemd or next;
+    next if !$is_at_work && !(my @busy = busy_services($manager)) && !$has_timed_out;
+    my ($first) = sort { $a <=> $b } map { $called_since{$_} // $of_systemd{$_}[2] } @keys;
+    next if !trace_followers($manager, $first - ${SLACK_MICROS}, map { (split)[1] } @keys);
+    $is_traced{$_} = 1 for @keys;
+  }
+}
+# As units_at_work.
+sub followers_at_work {
+  my %found;
+  for my $manager (qw(--system --user)) {
+    my @keys = grep { /^$manager / } keys %followers or next;
+    my @busy = grep { $followers{"$manager $_"} } busy_services($manager);
+    my @states = @busy ? states_of($manager, @busy) : ();
+    $found{$_} = undef for $has_timed_out ? @keys : ();
+    for my $state (@states) {
+      my ($since, $is_server) = @{$followers{"$manager $state->{Id}"}};
+      my $is_new = $state->{ActiveState} =~ /^(inactive|failed)$/ || $state->{InactiveExitTimestampMonotonic} > $since;
+      # One that has ended since the list may have started the next, so it causes another look.
+      my $counts = is_at_work($state) || is_over($state)
+        || $state->{Type} eq 'oneshot' && $state->{RemainAfterExit} eq 'no';
+      next if !$is_new || !$counts || grep { takes_lease(get("/proc/$_/cmdline")) } processes_of_units($state);
+      $found{"$manager $state->{Id}"} = { %$state, is_server => $is_server };
+    }
+  }
+  return %found;
+}
+sub forget_followers { %followers = (); %is_traced = () }`;
