@@ -414,8 +414,8 @@ const recentFailures = ({ failures }: Succession, now: Millis): Succession["fail
 
 /** The machines that this node is switching off or has, and that have yet to get its first "on". */
 export const owedPower = ({ cases }: Succession): NodeId[] =>
-  [...cases.values()].flatMap(({ step, target, underway, acceptedAt }) => {
-    const isShot = step.type === "prove" || acceptedAt !== null || underway?.action === "off";
+  [...cases.values()].flatMap(({ step, target, underway }) => {
+    const isShot = step.type === "prove" || underway?.action === "off";
     return (step.type === "switch-on" ? step.tries === SWITCH_ON_TRIES : isShot) ? target.node : [];
   });
 

@@ -352,6 +352,13 @@ test("F9: an on is owed from the moment of the off order", () => {
   assert.deepEqual(owedPower(node.state), [TARGET.node]);
 });
 
+test("F4: a shot that has failed does not hold up the restart that gives new ones", () => {
+  const node = new Successor();
+  node.next(0);
+  node.answer(false);
+  assert.deepEqual(owedPower(node.state), []);
+});
+
 test("F3: a shot that can give no proof, because another node has gone too, is followed by an on", () => {
   const node = new Successor();
   node.next(0);
