@@ -5,7 +5,7 @@ import { isatty } from "node:tty";
 import { connectLeases, type Lease } from "../client/leases.ts";
 import type { Credentials } from "../client/wire.ts";
 import { LeaseholdError } from "../errors.ts";
-import { endUnits, followersAtWork, stopUnits } from "../services/agents/delegation/unitending.ts";
+import { endUnits, stopUnits, unitsLeftBy } from "../services/agents/delegation/unitending.ts";
 import {
   containersOfJob,
   describeGuest,
@@ -43,6 +43,7 @@ const FORWARDED: readonly NodeJS.Signals[] = [
 ];
 /** How long the rest of a job may run after its command has exited, as the compressor in `>(xz)` does. */
 const GRACE_MS = 5000;
+const UNIT_NAME = /\.(service|target|mount|socket|timer|path)$/;
 /** Added to the signal's number in the exit code, as in a shell. */
 const SIGNAL_EXIT_BASE = 128;
 /** The job is killed this long before the lease ends, so that it is gone in time. */
@@ -176,13 +177,14 @@ export async function supervise(
   let grace: NodeJS.Timeout | undefined;
   let codeIfCut = 0;
   let isFinishing = false;
-  const killLeftovers = (): void => {
+  const killLeftovers = (isQuiet = false): void => {
     const waits = units.size > 0 && !isFinishing;
     if (waits) job.finish();
     else job.kill();
     isFinishing = true;
     clearTimeout(grace);
     if (stoppedBy !== null && linger) codeIfCut = SIGNAL_EXIT_BASE + constants.signals[stoppedBy];
+    if (isQuiet) return;
     const which = leftovers?.length ? ` (${[...new Set(leftovers)].join(", ")})` : "";
     const advice = stoppedBy === null ? "; give --linger to wait for them" : "";
     say("warning", `the processes that the command has left are killed${which}${advice}`);
@@ -193,15 +195,20 @@ export async function supervise(
     return job.follow(report);
   };
   let hasEnded = false;
-  /** Such a run may be a stranger's, so only a signal or the lease's end cuts it short. */
+  /** A follower's run may be a stranger's, so only a signal or the lease's end cuts it short. */
   const awaitFollowers = async (wasWaiting = false): Promise<void> => {
-    const names =
-      stoppedBy === null && units.size > 0 ? await followersAtWork([...units.values()], name) : [];
+    if (stoppedBy !== null || units.size === 0) return killLeftovers();
+    const { all, followers } = await unitsLeftBy([...units.values()], name);
     if (hasEnded || isFinishing) return;
-    if (names.length === 0 && !wasWaiting) return killLeftovers();
-    if (names.length > 0 && !wasWaiting)
-      say("waiting", `${name} stays held for ${names.join(", ")}, which may follow a unit of the job`);
-    grace = setTimeout(awaitFollowers, GRACE_MS, names.length > 0);
+    if (followers.length > 0 && !wasWaiting)
+      say("waiting", `${name} stays held for ${followers.join(", ")}, which may follow a unit of the job`);
+    if (followers.length > 0 || wasWaiting) {
+      grace = setTimeout(awaitFollowers, GRACE_MS, followers.length > 0);
+      return;
+    }
+    // The guard has named its stand-in for the units after any one of them.
+    leftovers = [...leftovers!.filter((each) => !UNIT_NAME.test(each)), ...all];
+    killLeftovers(leftovers.length === 0);
   };
   const forward = (signal: NodeJS.Signals): void => {
     // A command may take SIGHUP as the order to reload.

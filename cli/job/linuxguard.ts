@@ -9,6 +9,7 @@
  */
 import { PERL_CGROUPS, PERL_CLOCK, SYSTEM_CALLS } from "../../services/agents/perl.ts";
 import { PERL_BARRIER } from "./barrier.ts";
+import { PERL_CALLS } from "./calls.ts";
 import { PERL_CLIENTS } from "./clients.ts";
 import { PERL_CONTAINER } from "./container.ts";
 import { PERL_SCOUT } from "./scout.ts";
@@ -31,6 +32,7 @@ ${PERL_UNITS}
 ${PERL_BARRIER}
 ${PERL_SCOUT}
 ${PERL_CLIENTS}
+${PERL_CALLS}
 sub now { return clock() * 10 }
 sub adopt_orphans { return syscall($prctl, $PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) == 0 }
 sub is_readable { vec(my $set = '', fileno($_[0]), 1) = 1; return select($set, undef, undef, $_[1]) > 0 }
@@ -225,7 +227,7 @@ sub listen_until {
   if (!$is_asking && now() >= $ask_at) { $is_asking = 1; report('now', int(now())) }
   my $wait = (!$is_asking && $ask_at < $_[0] ? $ask_at : $_[0]) - now();
   # Ten times a second at least: this timer stands still while the machine is suspended, the deadline does not.
-  return if !is_readable($orders, $wait <= 0 ? 0 : $wait > 100 ? 0.1 : $wait / 1000);
+  return if !is_readable_before_call($orders, $wait <= 0 ? 0 : $wait > 100 ? 0.1 : $wait / 1000);
   my $length = sysread($orders, $input, 65536, length $input);
   $is_ordered = $is_closed = 1 if !$length;
   while ($input =~ s/^(\w+) ?(.*)\n//) {
@@ -290,6 +292,7 @@ sub notice_crowd {
   $is_throttled = 1;
   report('throttled');
 }
+watch_for_calls();
 syswrite($opener, '.');
 # The kernel cuts a name at 15 characters.
 sub name_of {
@@ -306,6 +309,7 @@ sub names_of_children {
 my ($young_until, $is_running, $has_exited, $look_at) = now() + 100;
 while (($is_running = reap() || find_orphans() || start_stand_in($orders)) && !$is_ordered && now() < kill_at()) {
   my $is_young = now() < $young_until && !has_units();
+  look_at_newest() if is_alert();
   if ($is_young || now() >= $look_at) {
     my $began = now();
     notice_crowd();
@@ -314,7 +318,7 @@ while (($is_running = reap() || find_orphans() || start_stand_in($orders)) && !$
     $look_at = now() + (now() - $began > 5 ? 500 : 50);
   }
   report('exited', names_of_children()) if defined $code && !$has_exited++;
-  listen_until($is_young ? now() + 2 : kill_at());
+  listen_until($is_young || is_alert() ? now() + 2 : kill_at());
 }
 my $is_late = now() >= kill_at() && ($is_running || $code == 137);
 end_job();

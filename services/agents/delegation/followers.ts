@@ -4,12 +4,14 @@
  * followers are read from the units' settings alone, and each run that has begun since the call counts.
  */
 
+export const [TASK, SERVER, LEASE_TAKER] = [0, 1, 2];
+
 /** The guard sees a call a little after it was made. */
 const SLACK_MICROS = 1_000_000;
 
 /**
- * A part of `PERL_ENDING`. `%followers` has, by "MANAGER UNIT": the time from which a run counts, and 1 for a server,
- * of which only the preparation does. It stays empty for a member, whose followers `apply` has judged.
+ * A part of `PERL_ENDING`. `%followers` has, by "MANAGER UNIT", the time from which a run counts, and its kind. Of a
+ * server, only the preparation counts. It stays empty for a member, whose followers `apply` has judged.
  */
 export const PERL_FOLLOWERS = String.raw`
 # An instance with its name only reports on it.
@@ -19,18 +21,26 @@ sub named_after {
   return grep { !/\@\Q$name\E\./ } split(' ', "$state->{OnSuccess} $state->{OnFailure}");
 }
 # Such a follower waits for the job's end by itself, so the job must not wait for it.
-sub takes_lease { return scalar($_[0] =~ tr/\0/ /r =~ m{(leasehold|cli/main\.js) (.* )?lease (.* )?\Q$ENV{LEASE}\E }) }
-sub note_follower {
-  my ($key, $since, $is_server) = @_;
-  $followers{$key} = [$since, $is_server + 0] if !$followers{$key} || $since < $followers{$key}[0];
+sub takes_lease {
+  my ($options, $name) = (qr/(?:--(?:ttl|wait|note)[ \0][^ \0]+[ \0]|--\w\S*?[ \0])*/, quotemeta($ENV{LEASE}));
+  return scalar($_[0] =~ m{(leasehold|cli/main\.js)[ \0](?:(?!lease[ \0])[^ \0]+[ \0])*lease[ \0]$options$name[ \0]});
 }
+sub awaits_lease { return scalar(grep { takes_lease(get("/proc/$_/cmdline")) } processes_of_units(@_)) }
+sub note_follower {
+  my ($key, $since, $kind) = @_;
+  $followers{$key} = [$since, $kind] if !$followers{$key} || $since < $followers{$key}[0];
+}
+# What nearly every service needs is the machine's, and a question about all of it is slow.
+my %basics_of;
 # Returns whether systemd has answered.
 sub trace_followers {
   my ($manager, $since, @called) = @_;
   my (%is_seen, %is_named, $is_booting);
   my $with_needs = sub {
     my @given = states_of($manager, @_) or return;
-    my @needs = grep { !$is_seen{$_}++ } needs_of($manager, 'service|target|mount', @_);
+    my $kinds = 'service|target|mount';
+    my $is_basic = $basics_of{$manager} //= { map { $_ => 1 } needs_of($manager, $kinds, 'sysinit.target') };
+    my @needs = grep { !$is_basic->{$_} && !$is_seen{$_}++ } needs_of($manager, $kinds, @_);
     # What was up before the call is not started, and does not end with the job.
     my $is_old = sub { $_->{ActiveState} eq 'active' && $_->{ActiveEnterTimestampMonotonic} < $since };
     return (@given, grep { !$is_old->() } @needs ? states_of($manager, @needs) : ());
@@ -42,10 +52,11 @@ sub trace_followers {
     $is_booting //= ask_systemd($manager, 'is-system-running') =~ /^(initializing|starting)/;
     @level = $with_needs->(@next);
     for my $state (grep { $_->{Type} eq 'oneshot' || $_->{ExecCondition} || $_->{ExecStartPre} } @level) {
-      my $is_wrapped = $state->{ExecStart} =~ /path=\S*leasehold ;/ && takes_lease($state->{ExecStart});
-      next if $is_wrapped && !$state->{ExecCondition} && !$state->{ExecStartPre};
       next if is_machines($manager, $state, $is_booting && !$is_named{$state->{Id}} ? 9e15 : 0);
-      note_follower("$manager $state->{Id}", $since, is_server($manager, $state));
+      my $is_wrapped = $state->{ExecStart} =~ /^\{ path=\S*leasehold ;/ && takes_lease($state->{ExecStart})
+        && !$state->{ExecCondition} && !$state->{ExecStartPre};
+      my $kind = $is_wrapped ? ${LEASE_TAKER} : is_server($manager, $state) ? ${SERVER} : ${TASK};
+      note_follower("$manager $state->{Id}", $since, $kind);
     }
   }
   return 0;
@@ -68,6 +79,9 @@ sub trace_calls {
     $is_traced{$_} = 1 for @keys;
   }
 }
+sub services_before {
+  return ask_systemd($_[0], qw(list-dependencies --after --all --plain --full --), $_[1]) =~ / (\S+\.service)$/mg;
+}
 # As units_at_work.
 sub followers_at_work {
   my %found;
@@ -76,14 +90,15 @@ sub followers_at_work {
     my @busy = grep { $followers{"$manager $_"} } busy_services($manager);
     my @states = @busy ? states_of($manager, @busy) : ();
     $found{$_} = undef for $has_timed_out ? @keys : ();
-    for my $state (@states) {
-      my ($since, $is_server) = @{$followers{"$manager $state->{Id}"}};
-      my $is_new = $state->{ActiveState} =~ /^(inactive|failed)$/ || $state->{InactiveExitTimestampMonotonic} > $since;
+    my $kind_of = sub { $followers{"$manager $_[0]{Id}"}[1] };
+    my %is_taker = map { $_->{Id} => 1 } grep { $kind_of->($_) == ${LEASE_TAKER} || awaits_lease($_) } @states;
+    for my $state (grep { !$is_taker{$_->{Id}} } @states) {
+      my ($key, $is_queued) = ("$manager $state->{Id}", scalar($state->{ActiveState} =~ /^(inactive|failed)$/));
+      next if !$is_queued && $state->{InactiveExitTimestampMonotonic} <= $followers{$key}[0];
+      next if $is_queued && %is_taker && grep { $is_taker{$_} } services_before($manager, $state->{Id});
       # One that has ended since the list may have started the next, so it causes another look.
-      my $counts = is_at_work($state) || is_over($state)
-        || $state->{Type} eq 'oneshot' && $state->{RemainAfterExit} eq 'no';
-      next if !$is_new || !$counts || grep { takes_lease(get("/proc/$_/cmdline")) } processes_of_units($state);
-      $found{"$manager $state->{Id}"} = { %$state, is_server => $is_server };
+      $found{$key} = { %$state, is_server => $kind_of->($state) == ${SERVER} }
+        if is_at_work($state) || is_over($state) || $state->{Type} eq 'oneshot' && $state->{RemainAfterExit} eq 'no';
     }
   }
   return %found;

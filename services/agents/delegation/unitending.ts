@@ -48,7 +48,9 @@ sub states_of {
     . ',DefaultDependencies,ControlGroup,MainPID,ControlPID,ActiveEnterTimestampMonotonic,ExecCondition,ExecStartPre'
     . ",CanStop,KillMode,OnSuccess,OnFailure,PartOf,NRestarts,StateChangeTimestampMonotonic,$PULLED_BY"
     . ',InactiveExitTimestampMonotonic,ExecStart';
-  my @paragraphs = split(/\n\n/, ask_systemd($manager, 'show', $names, '--', @units));
+  my $text = ask_systemd($manager, 'show', $names, '--', @units);
+  # A command is printed as it is, with its empty lines.
+  my @paragraphs = split(/\n\n/, $text =~ s/^(Exec\w+=\{ path=.*? ; status=\S+ \})$/$1 =~ tr{\n}{ }r/gemsr);
   my @states = grep { $_->{Id} } map { +{ /^(\w+)=(.*)/mg } } @paragraphs;
   # systemd may forget a transient unit as soon as that has ended.
   $last_state{"$manager $_->{Id}"} = $_ for grep { $_->{LoadState} ne 'not-found' } @states;
@@ -238,12 +240,15 @@ sub stop_all {
 }
 my @held;
 my ($PTRACE_SEIZE, $ALL_WITHOUT_WAITING) = (0x4206, 0x40000001);
+# A unit's SystemCallFilter= may punish a call with death. PID 1 has only the filter of a container.
+sub has_own_filter {
+  my ($own, $machines) = map { (get("/proc/$_/status") =~ /^Seccomp_filters:\s*(\d+)/m)[0] + 0 } 'self', 1;
+  return $own > $machines;
+}
 # systemd learns of a traced command's death only from its tracer, so it can neither run the next nor restart the unit.
 sub hold_death {
   my ($pid) = @_;
-  # A unit's SystemCallFilter= may punish that call with death. PID 1 has only the filter of a container.
-  my ($own, $machines) = map { (get("/proc/$_/status") =~ /^Seccomp_filters:\s*(\d+)/m)[0] + 0 } 'self', 1;
-  return $pid && $own <= $machines
+  return $pid && !has_own_filter()
     && syscall(${SYSTEM_CALLS.ptrace}, $PTRACE_SEIZE, $pid + 0, 0, 0) == 0 && push(@held, $pid);
 }
 sub may_finish { return $_[0]{is_server} ? !awaits_retry($_[0]) : $_[0]{SubState} eq 'stop-post' }
@@ -339,11 +344,22 @@ export async function stopUnits(reports: readonly string[], follow: (report: str
   await withUnits(found.flat(), scriptWith(stop), lease).catch(() => {});
 }
 
-/** The names of the followers that are at work. */
-export async function followersAtWork(reports: readonly string[], lease: string): Promise<string[]> {
-  const list = "trace_calls(0); my %found = followers_at_work(); print((split)[1], $/) for sort keys %found;";
-  const { stdout } = await withUnits(reports, scriptWith(list), lease).catch(() => ({ stdout: "" }));
-  return stdout.split("\n").filter(Boolean);
+/** A job must not wait for a follower that waits for it: by a call that asks for the lease, or behind its own unit. */
+const LIST_LEFT = String.raw`
+my %all = units_at_work();
+my ($own) = get('/proc/self/cgroup') =~ m{^0::.*/([^/]+\.service)$}m;
+my %following = awaits_lease(grep { $_ } values %all) ? () : followers_at_work();
+for my $key (sort keys %all) {
+  my $is_queued = $following{$key} && $following{$key}{ActiveState} =~ /^(inactive|failed)$/;
+  my $is_stuck = $is_queued && grep { $_ eq $own } services_before(split(' ', $key));
+  print((split(' ', $key))[1], ' ', exists $following{$key} && !$is_stuck ? 1 : 0, $/);
+}`;
+
+/** The units that are still at work for a job, and the followers among them that it can wait for. */
+export async function unitsLeftBy(reports: readonly string[], lease: string) {
+  const { stdout } = await withUnits(reports, scriptWith(LIST_LEFT), lease).catch(() => ({ stdout: "" }));
+  const namesBy = (pattern: RegExp): string[] => stdout.match(pattern) ?? [];
+  return { all: namesBy(/^\S+(?= \d$)/gm), followers: namesBy(/^\S+(?= 1$)/gm) };
 }
 
 /** Kills them without a guard, and returns whether systemd has confirmed their end. */

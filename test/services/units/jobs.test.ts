@@ -436,6 +436,22 @@ test("G13: a follower ends with the job although its cause is no longer to be se
   }
 });
 
+test("G13: so does the follower of a call that is over between two looks, also of a task's call", async () => {
+  const task = "[Service]\nType=oneshot\nExecStart=";
+  await install("cleanup", "oneshot");
+  await machine.write(
+    "/etc/systemd/system/brief.service",
+    `[Unit]\nOnSuccess=cleanup.service\n${task}sleep 0.05\n`,
+  );
+  const call = "sleep 4.2; systemctl start brief; sleep 1000";
+  await machine.write("/etc/systemd/system/caller.service", `${task}sh -c '${call}'\n`);
+  for (const line of [`for i in $(seq 100); do sleep 1000 & done; ${call}`, "systemctl start caller"]) {
+    await startJob(line);
+    await endJob("USR2");
+    assert.equal(await works(), false, line);
+  }
+});
+
 test("a follower's run may be a stranger's, so the job's normal end waits for it", async () => {
   const task = "[Service]\nType=oneshot\nExecStart=";
   await machine.write("/etc/systemd/system/alert.service", `${task}sleep 9\nExecStart=touch /run/alerted\n`);
@@ -453,14 +469,32 @@ test("a follower that asks for the job's lease is neither awaited nor ended", as
   const task = "[Service]\nType=oneshot\nExecStart=";
   await machine.write("/run/leasehold.sh", "bash -c 'exec -a \"leasehold lease job --\" sleep 4714'\n");
   await machine.write("/etc/systemd/system/queued.service", `${task}sh /run/leasehold.sh\n`);
+  await machine.write("/etc/systemd/system/behind.service", `[Unit]\nAfter=queued.service\n${task}true\n`);
   await machine.write(
     "/etc/systemd/system/first.service",
-    `[Unit]\nOnSuccess=queued.service\n${task}sleep 1\n`,
+    `[Unit]\nOnSuccess=queued.service behind.service\n${task}sleep 1\n`,
   );
   await machine.write("/run/supervising.mjs", SUPERVISING);
-  t.after(() => machine.run(["systemctl", "stop", "queued"]));
+  t.after(() => machine.run(["systemctl", "stop", "behind", "queued"]));
   await machine.run([process.execPath, "/run/supervising.mjs", "sh", "-c", "systemctl start first; sleep 1"]);
   assert.equal((await machine.run(["systemctl", "show", "-PActiveState", "queued"])).trim(), "activating");
+  assert.match(await machine.run(["systemctl", "list-jobs"]), /behind/);
+});
+
+test("G13: a follower with another lease, and an empty line in a command, ends with the job", async () => {
+  const task = "[Service]\nType=oneshot\nExecStart=";
+  const [mail, other] = [
+    "ExecStart=echo 'Subject: done\\n\\nType=simple'\n",
+    "leasehold lease prune -- tag job .",
+  ];
+  await machine.write("/etc/systemd/system/prune.service", `${task}sh -c '${WORK}; :' ${other}\n${mail}`);
+  await machine.write(
+    "/etc/systemd/system/saves.service",
+    `[Unit]\nOnSuccess=prune.service\n${task}sleep 1\n${mail}`,
+  );
+  await startJob("systemctl start saves; sleep 1000");
+  await endJob("USR2");
+  assert.equal(await works(), false);
 });
 
 test("a stranger's task that the guard has paused goes on, also under runuser", async (t) => {

@@ -1,0 +1,51 @@
+/**
+ * A call of systemd may be over between two looks of the guard, and leave a retry or a follower (G13). So the kernel
+ * wakes the guard whenever a client's program is opened, and the guard then looks at the newest processes.
+ */
+import { TASK } from "../../services/agents/delegation/followers.ts";
+import { SYSTEM_CALLS } from "../../services/agents/perl.ts";
+
+/** The program is opened before the process has its name. */
+const ALERT_MS = 40;
+const NEWEST_PIDS = 40;
+
+export const PERL_CALLS = String.raw`
+my ($openings, $alert_until);
+sub watch_for_calls {
+  my ($IN_CLOEXEC, $IN_OPEN) = (0x80000, 0x20);
+  return if !-d '/run/systemd/system' || has_own_filter();
+  my $descriptor = syscall(${SYSTEM_CALLS.inotify}, $IN_CLOEXEC);
+  $descriptor >= 0 && open($openings, '<&=', $descriptor) or return undef $openings;
+  for my $path (map { ("/usr/bin/$_", "/bin/$_") } qw(systemctl systemd-run)) {
+    syscall(${SYSTEM_CALLS.addWatch}, $descriptor, $path, $IN_OPEN);
+  }
+}
+sub is_alert { return now() < $alert_until }
+# As is_readable, but a client's start ends the wait too.
+sub is_readable_before_call {
+  my ($handle, $seconds, $set) = (@_, '');
+  vec($set, fileno($_), 1) = 1 for $handle, $openings || ();
+  return 0 if select($set, undef, undef, $seconds) <= 0;
+  my $has_news = $openings && vec($set, fileno($openings), 1) && sysread($openings, my $events, 4096);
+  $alert_until = now() + ${ALERT_MS} if $has_news;
+  return vec($set, fileno($handle), 1);
+}
+sub is_descendant {
+  my ($pid) = @_;
+  for (1 .. 100) { $pid = (status_of($pid))[1] or return 0; return 1 if $pid == $$ }
+  return 0;
+}
+sub is_of_task {
+  my ($pid) = @_;
+  my @following = grep { $followers{$_}[1] == ${TASK} && has_begun_since($followers{$_}[0], split) } keys %followers;
+  my @awaited = map { @{$tasks_of{$_} || []} } keys %of_systemd;
+  my $places = join('|', map { cgroup_of_unit($_) } grep { !/ \d+$/ } @following, @awaited);
+  return $places && get("/proc/$pid/cgroup") =~ m{^0::(?:$places)(/|$)}m;
+}
+sub look_at_newest {
+  my ($last) = get('/proc/loadavg') =~ /(\d+)$/;
+  for my $pid ($last - ${NEWEST_PIDS} .. $last) {
+    my ($program) = get("/proc/$pid/comm") =~ /^(systemctl|systemd-run|run0)$/ or next;
+    look_at_caller($pid, $program) if is_descendant($pid) || is_of_task($pid);
+  }
+}`;
