@@ -247,7 +247,7 @@ export async function supervise(
     },
     onOver: (unit) => units.delete(unit),
     onCancelled: (unit) =>
-      warn(`${unit} was still starting when the lease ended, so it is stopped; start it again`),
+      warn(`${unit} was still starting when the job was ended, so it is stopped; start it again`),
     onRestarted: (id) => warn(describeRestarted(id)),
     onUnguarded: (program) => warn(describeGuest(program)),
     onRefused: () => {

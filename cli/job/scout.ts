@@ -86,6 +86,8 @@ sub send_scout {
   # Without its client, an entry is followed until nothing is at work for it.
   my @left = grep { !$since{$_} && $of_systemd{$_}[0] != ${DOOMED} } keys %of_systemd;
   push(@due, grep { $left_by_client{$_} != $of_systemd{$_} || $now - $scouted_at{$_} > 1000 } @left);
+  push(@due, grep { $of_systemd{$_}[0] == ${DOOMED} && !$is_traced{$_} && $now - $scouted_at{$_} > 1000 }
+    keys %of_systemd);
   %left_by_client = map { $_ => $of_systemd{$_} } @left;
   my $may_be_followed = !%of_systemd || grep { run_of(split) ne '-' } keys %followers;
   return if !@due && !(%followers && $may_be_followed && $now > $sent_at + 1000);

@@ -103,4 +103,10 @@ sub followers_at_work {
   }
   return %found;
 }
+# Their queued start fails with this follower.
+sub servers_behind {
+  my ($manager, @users) = ((split(' ', $_[0]))[0], split(' ', $_[1]{RequiredBy}));
+  return if !@users;
+  return map { $_->{Id} } grep { $_->{Job} && $_->{Type} =~ /^(?!oneshot)\w/ } states_of($manager, @users);
+}
 sub forget_followers { %followers = (); %is_traced = () }`;

@@ -268,6 +268,7 @@ sub units_left {
   my @overdue = grep { !$may_clean_up || !may_finish($left{$_}) } @known;
   # A server that still stops for its restart may be saving its data.
   my @due = grep { !$left{$_}{is_server} || $left{$_}{ActiveState} ne 'deactivating' || $is_cut{$_} } @overdue;
+  push(@cancelled, map { servers_behind($_, $left{$_}) } grep { $followers{$_} && !$is_cut{$_} } @due);
   $is_cut{$_} = 1 for @due;
   delete @of_systemd{grep { !$is_cut{$_} } @overdue};
   my @stopped = grep { $left{$_}{SubState} ne 'reload' } @overdue;
@@ -322,6 +323,8 @@ function withUnits(reports: readonly string[], script: string, lease: string): P
  * a server, which may yet come up in time.
  */
 const LIST_AT_WORK = `
+# The guard seeks the followers, and that must not delay the signal.
+$is_traced{$_} = 1 for keys %of_systemd;
 my %at_work = units_at_work();
 for my $key (grep { $at_work{$_} } keys %at_work) {
   my (undef, $unit) = split(' ', $key);
@@ -344,15 +347,19 @@ export async function stopUnits(reports: readonly string[], follow: (report: str
   await withUnits(found.flat(), scriptWith(stop), lease).catch(() => {});
 }
 
-/** A job must not wait for a follower that waits for it: by a call that asks for the lease, or behind its own unit. */
+/**
+ * A job must not wait for a follower that may fail for ever, or that waits for the job: by a call that asks for the
+ * lease, or behind the job's own unit.
+ */
 const LIST_LEFT = String.raw`
 my %all = units_at_work();
 my ($own) = get('/proc/self/cgroup') =~ m{^0::.*/([^/]+\.service)$}m;
 my %following = awaits_lease(grep { $_ } values %all) ? () : followers_at_work();
 for my $key (sort keys %all) {
-  my $is_queued = $following{$key} && $following{$key}{ActiveState} =~ /^(inactive|failed)$/;
-  my $is_stuck = $is_queued && grep { $_ eq $own } services_before(split(' ', $key));
-  print((split(' ', $key))[1], ' ', exists $following{$key} && !$is_stuck ? 1 : 0, $/);
+  my ($state, $manager, $unit) = ($following{$key} || {}, split(' ', $key));
+  my $is_stuck = is_retry($state) || $state->{ActiveState} =~ /^(inactive|failed)$/
+    && grep({ $_ eq $own } busy_services($manager)) && grep { $_ eq $own } services_before($manager, $unit);
+  print("$unit ", exists $following{$key} && !$is_stuck ? 1 : 0, $/);
 }`;
 
 /** The units that are still at work for a job, and the followers among them that it can wait for. */
