@@ -210,12 +210,15 @@ export async function supervise(
     leftovers = [...leftovers!.filter((each) => !UNIT_NAME.test(each)), ...all];
     killLeftovers(leftovers.length === 0);
   };
+  const sayCancelled = (unit: string): void =>
+    warn(`${unit} was still starting when the job was ended, so it is stopped; start it again`);
   const forward = (signal: NodeJS.Signals): void => {
     // A command may take SIGHUP as the order to reload.
     if (signal !== "SIGHUP" || leftovers !== null) stoppedBy = signal;
     signalledAt[constants.signals[signal]] ??= performance.now();
     void killBeforeUnit();
-    if (stoppedBy !== null && units.size > 0) void stopUnits([...units.values()], follow, name);
+    if (stoppedBy !== null && units.size > 0)
+      void stopUnits([...units.values()], follow, name).then((servers) => servers.forEach(sayCancelled));
     if (leftovers === null) job.signal(signal, last !== undefined || lease.signal.aborted);
     else killLeftovers();
   };
@@ -246,8 +249,7 @@ export async function supervise(
       expectServer();
     },
     onOver: (unit) => units.delete(unit),
-    onCancelled: (unit) =>
-      warn(`${unit} was still starting when the job was ended, so it is stopped; start it again`),
+    onCancelled: sayCancelled,
     onRestarted: (id) => warn(describeRestarted(id)),
     onUnguarded: (program) => warn(describeGuest(program)),
     onRefused: () => {

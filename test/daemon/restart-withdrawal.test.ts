@@ -1,6 +1,8 @@
 /** A restart that has failed takes its announcement back, however late that commits (H5). */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { nodeId } from "../../consensus/core/types.ts";
+import { OF_NODE } from "../../consensus/ledger/keys.ts";
 import type { Command } from "../../consensus/ledger/types.ts";
 import { type RestartDeps, Restarts } from "../../daemon/restart/restarts.ts";
 import type { Ending } from "../../daemon/restart/shutdown.ts";
@@ -30,7 +32,7 @@ function failingDaemon() {
     for (const listener of listeners) listener();
     await new Promise(setImmediate);
   };
-  return { restarts, commit, isAnnounced: () => world.ledger.restarts.has(alpha) };
+  return { restarts, commit, ledger: world.ledger, isAnnounced: () => world.ledger.restarts.has(alpha) };
 }
 
 test("H5: an announcement that commits after its restart has failed is withdrawn", async () => {
@@ -45,4 +47,13 @@ test("H5: a Restart that another node has proposed stays", async () => {
   const { commit, isAnnounced } = failingDaemon();
   await commit("by-the-log");
   assert.equal(isAnnounced(), true);
+});
+
+test("K5: a restart that a lagging node has accepted from a revoked key does not begin", () => {
+  const { restarts, ledger } = failingDaemon();
+  Object.assign(ledger, { retired: new Set([nodeId("gone")]) });
+  const steps = restarts.request({ requestId: "late", by: "gone", askedWith: `${OF_NODE}gone/1` });
+  assert.equal(steps.length, 1);
+  assert.equal(steps[0]?.done, true);
+  assert.match(JSON.stringify(steps), /revoked/);
 });

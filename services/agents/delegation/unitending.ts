@@ -332,11 +332,13 @@ for my $key (grep { $at_work{$_} } keys %at_work) {
     processes_of_units($at_work{$key});
   my $waits = @apart || $at_work{$key}{is_server} || is_required($key, $at_work{$key});
   print("$key @{entry_of($key, $at_work{$key})} ", $waits ? 0 : 1, $/);
+  print("behind $_$/") for !$waits && $followers{$key} ? servers_behind($key, $at_work{$key}) : ();
 }`;
 
 /**
  * Passes a signal for the job on. The stop cancels the starts by which the guard would find these units, so `follow`
- * gets a report of each first, and says whether the guard has it. The guard's kill follows in any case.
+ * gets a report of each first, and says whether the guard has it. The guard's kill follows in any case. Returns the
+ * servers whose start fails with a follower.
  */
 export async function stopUnits(reports: readonly string[], follow: (report: string) => boolean, lease = "") {
   const { stdout } = await withUnits(reports, scriptWith(LIST_AT_WORK), lease).catch(() => ({ stdout: "" }));
@@ -345,6 +347,7 @@ export async function stopUnits(reports: readonly string[], follow: (report: str
   );
   const stop = "order_all(['stop', '--no-block'], keys %of_systemd);";
   await withUnits(found.flat(), scriptWith(stop), lease).catch(() => {});
+  return stdout.match(/(?<=^behind )\S+$/gm) ?? [];
 }
 
 /**

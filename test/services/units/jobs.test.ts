@@ -75,12 +75,13 @@ test("G13: so does a user's job that has gone to a scope of that user's manager"
 
 /** Runs its arguments as a job under a lease that never ends by itself. SIGUSR2 takes the lease away. */
 const SUPERVISING = `
+import { appendFileSync } from "node:fs";
 import { supervise } from "${built}/cli/leaserun.js";
 const lost = new AbortController();
 let end = Infinity;
 process.on("SIGUSR2", () => { end = performance.now() + 2000; lost.abort(new Error("gone")); });
 const lease = { token: 1n, signal: lost.signal, timeToStop: () => Math.min(8000, end - performance.now()) };
-await supervise(lease, { name: "job", command: process.argv.slice(2) }, () => {});
+await supervise(lease, { name: "job", command: process.argv.slice(2) }, (_, text) => appendFileSync("/run/told", text));
 `;
 const WORK = "/usr/bin/sleep 4711";
 const works = async (): Promise<boolean> => (await machine.tryRun(["pgrep", "-fx", WORK])).status === 0;
@@ -463,6 +464,58 @@ test("a follower's run may be a stranger's, so the job's normal end waits for it
   const line = "systemctl start --no-block alert; systemctl start sound";
   await machine.run([process.execPath, "/run/supervising.mjs", "sh", "-c", line]);
   assert.equal(await has("/run/alerted"), true);
+});
+
+test("a job's normal end waits for no retry of a follower, and ends it", async () => {
+  const task = "[Service]\nType=oneshot\nExecStart=";
+  await machine.write(
+    "/etc/systemd/system/upload.service",
+    `${task}false\nRestart=on-failure\nRestartSec=3\n`,
+  );
+  await machine.write(
+    "/etc/systemd/system/packs.service",
+    `[Unit]\nOnSuccess=upload.service\n${task}sleep 1\n`,
+  );
+  await machine.write("/run/supervising.mjs", SUPERVISING);
+  await machine.run([process.execPath, "/run/supervising.mjs", "sh", "-c", "systemctl start packs; sleep 1"]);
+  const state = await machine.run(["systemctl", "show", "-PActiveState", "upload"]);
+  assert.match(state, /^(inactive|failed)/);
+});
+
+test("a follower that is queued behind the job's own unit is cancelled, and not awaited", async () => {
+  const task = "[Service]\nType=oneshot\nExecStart=";
+  await machine.write("/run/supervising.mjs", SUPERVISING);
+  await machine.write(
+    "/etc/systemd/system/nightly.service",
+    `${task}${process.execPath} /run/supervising.mjs sh -c 'systemctl start dumps; sleep 1'\n`,
+  );
+  await machine.write(
+    "/etc/systemd/system/dumps.service",
+    `[Unit]\nOnSuccess=ships.service\n${task}sleep 1\n`,
+  );
+  await machine.write("/etc/systemd/system/ships.service", `[Unit]\nAfter=nightly.service\n${task}${WORK}\n`);
+  await machine.run(["systemctl", "start", "nightly"]);
+  assert.doesNotMatch(await machine.run(["systemctl", "list-jobs"]), /ships/);
+  assert.equal(await works(), false);
+});
+
+test("a server that stays stopped because its task was cut short is named", async () => {
+  await install("migrate", "oneshot");
+  await machine.write(
+    "/etc/systemd/system/shop.service",
+    "[Unit]\nRequires=migrate.service\nAfter=migrate.service\n[Service]\nExecStart=sleep 1000\n",
+  );
+  await machine.write(
+    "/etc/systemd/system/deploy.service",
+    "[Unit]\nOnSuccess=shop.service\n[Service]\nType=oneshot\nExecStart=sleep 1\n",
+  );
+  for (const signal of ["USR2", "TERM"]) {
+    await machine.write("/run/told", "");
+    await startJob("systemctl start deploy; sleep 1000");
+    await endJob(signal);
+    assert.equal(await works(), false);
+    assert.match(await machine.run(["cat", "/run/told"]), /shop\.service was still starting/, signal);
+  }
 });
 
 test("a follower that asks for the job's lease is neither awaited nor ended", async (t) => {
