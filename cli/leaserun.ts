@@ -5,6 +5,7 @@ import { isatty } from "node:tty";
 import { connectLeases, type Lease } from "../client/leases.ts";
 import type { Credentials } from "../client/wire.ts";
 import { LeaseholdError } from "../errors.ts";
+import { markAsTaker, markOf } from "../services/agents/delegation/followers.ts";
 import { endUnits, stopUnits, unitsLeftBy } from "../services/agents/delegation/unitending.ts";
 import {
   containersOfJob,
@@ -64,6 +65,7 @@ export async function runWithLease(run: LeaseRun): Promise<number> {
       : `leasehold: ${text}`;
     process.stderr.write(`${line}\n`);
   };
+  markAsTaker(run.name);
   if (ignoresHangup) process.on("SIGHUP", () => {});
   const interrupt = new AbortController();
   const giveUp = (): void => interrupt.abort(new Error("interrupted while waiting"));
@@ -197,12 +199,13 @@ export async function supervise(
   let hasEnded = false;
   /** A follower's run may be a stranger's, so only a signal or the lease's end cuts it short. */
   const awaitFollowers = async (wasWaiting = false): Promise<void> => {
-    if (stoppedBy !== null || units.size === 0) return killLeftovers();
-    const { all, followers } = await unitsLeftBy([...units.values()], name);
+    if (stoppedBy !== null || (units.size === 0 && !linger)) return killLeftovers();
+    const { all, followers, stuck } = await unitsLeftBy([...units.values()], name);
+    for (const unit of stuck) warn(`${unit} waits for this job, which would wait for it, so it is cancelled`);
     if (hasEnded || isFinishing) return;
     if (followers.length > 0 && !wasWaiting)
       say("waiting", `${name} stays held for ${followers.join(", ")}, which may follow a unit of the job`);
-    if (followers.length > 0 || wasWaiting) {
+    if (linger || followers.length > 0 || wasWaiting || stuck.length > 0) {
       grace = setTimeout(awaitFollowers, GRACE_MS, followers.length > 0);
       return;
     }
@@ -228,7 +231,7 @@ export async function supervise(
   for (const signal of FORWARDED) process.on(signal, forward);
   const job = startJob({
     command: containers?.command ?? command,
-    ofGuard: { ...(containers?.ofGuard ?? { EARLIER: String(earlier) }), LEASE: name },
+    ofGuard: { ...(containers?.ofGuard ?? { EARLIER: String(earlier) }), LEASE_MARK: markOf(name) },
     variables: { LEASEHOLD_LEASE: name, LEASEHOLD_TOKEN: lease.token.toString() },
     timeLeft,
     onWeakGuard: (why) => say("warning", `${why}, so only the command's process group ends with the lease`),
@@ -259,7 +262,7 @@ export async function supervise(
     onLeftovers: (names) => {
       leftovers = names;
       // A signal ends a script at once, while its worker still cleans up.
-      if (stoppedBy !== null || !linger) grace = setTimeout(awaitFollowers, GRACE_MS);
+      grace = setTimeout(awaitFollowers, GRACE_MS);
     },
     onSurvivors: (pids) => {
       // A signal ends this wait, and the lease then lapses.

@@ -4,8 +4,6 @@
  * them, and the guard cancels them at its leisure.
  */
 
-import { SERVER, TASK } from "../../services/agents/delegation/followers.ts";
-
 /** In case the guard dies and never lifts it. */
 const BARRIER_SECONDS = 120;
 
@@ -14,8 +12,7 @@ my (%is_barred, @barriers);
 sub bar_followers {
   my $is_late = now() >= kill_at();
   # A server's preparation may run while the lease is certain.
-  my @due = grep { $followers{$_}[1] == ${TASK} || $is_late && $followers{$_}[1] == ${SERVER} } keys %followers;
-  my @new = grep { !$is_barred{$_}++ } @due or return 0;
+  my @new = grep { ($is_late || !$followers{$_}[1]) && !$is_barred{$_}++ } keys %followers or return 0;
   # No pause reaches a task's container.
   has_containers_left() if $is_late;
   for my $manager (qw(--system --user)) {

@@ -2,7 +2,6 @@
  * A call of systemd may be over between two looks of the guard, and leave a retry or a follower (G13). So the kernel
  * wakes the guard whenever a client's program is opened, and the guard then looks at the newest processes.
  */
-import { TASK } from "../../services/agents/delegation/followers.ts";
 import { SYSTEM_CALLS } from "../../services/agents/perl.ts";
 
 /** The program is opened before the process has its name. */
@@ -37,7 +36,7 @@ sub is_descendant {
 }
 sub is_of_task {
   my ($pid) = @_;
-  my @following = grep { $followers{$_}[1] == ${TASK} && has_begun_since($followers{$_}[0], split) } keys %followers;
+  my @following = grep { !$followers{$_}[1] && has_begun_since($followers{$_}[0], split) } keys %followers;
   my @awaited = map { @{$tasks_of{$_} || []} } keys %of_systemd;
   my $places = join('|', map { cgroup_of_unit($_) } grep { !/ \d+$/ } @following, @awaited);
   return $places && get("/proc/$pid/cgroup") =~ m{^0::(?:$places)(/|$)}m;

@@ -1,4 +1,3 @@
-import { LEASE_TAKER } from "../../services/agents/delegation/followers.ts";
 import { DOOMED } from "../../services/agents/delegation/unitending.ts";
 import { PERL_PAUSES } from "../../services/agents/perl.ts";
 
@@ -136,8 +135,7 @@ sub suspects_of {
 sub to_pause { return ($of_systemd{$_[0]}[0] ? @_ : (), @{$tasks_of{$_[0]} || [$has_answer ? () : suspects_of(@_)]}) }
 # systemd waits until a child of its own has run its program. So that child must not be stopped, and no cgroup frozen.
 sub pause_units {
-  my @following = grep { $followers{$_}[1] != ${LEASE_TAKER} && has_begun_since($followers{$_}[0], split) }
-    keys %followers;
+  my @following = grep { has_begun_since($followers{$_}[0], split) } keys %followers;
   my %is_awaited = map { $_ => 1 } @following, map { to_pause("$_") } keys %of_systemd;
   # A server is named with the process of its command.
   my (@cgroups, @commands);

@@ -3,15 +3,32 @@
  * (G13). systemd does not say who has started a run, and a second call or reset-failed erases a failure. So the
  * followers are read from the units' settings alone, and each run that has begun since the call counts.
  */
+import { createHash } from "node:crypto";
+import { readdirSync, writeFileSync } from "node:fs";
 
-export const [TASK, SERVER, LEASE_TAKER] = [0, 1, 2];
+/** It fits the 15 characters of a thread's name. */
+export const markOf = (lease: string): string =>
+  `lh:${createHash("sha256").update(lease).digest("base64url").slice(0, 12)}`;
+
+/**
+ * Shows the job that holds this lease that this process asks for it. A command line would not: its words may be those
+ * of another lease's command. Every user can read a thread's name, and `ps` shows only that of the first thread.
+ */
+export function markAsTaker(lease: string): void {
+  try {
+    const thread = readdirSync("/proc/self/task").find((id) => id !== String(process.pid));
+    writeFileSync(`/proc/self/task/${thread}/comm`, markOf(lease));
+  } catch {
+    // Without /proc, no job has followers.
+  }
+}
 
 /** The guard sees a call a little after it was made. */
 const SLACK_MICROS = 1_000_000;
 
 /**
- * A part of `PERL_ENDING`. `%followers` has, by "MANAGER UNIT", the time from which a run counts, and its kind. Of a
- * server, only the preparation counts. It stays empty for a member, whose followers `apply` has judged.
+ * A part of `PERL_ENDING`. `%followers` has, by "MANAGER UNIT", the time from which a run counts, and 1 for a server,
+ * of which only the preparation does. It stays empty for a member, whose followers `apply` has judged.
  */
 export const PERL_FOLLOWERS = String.raw`
 # An instance with its name only reports on it.
@@ -21,14 +38,12 @@ sub named_after {
   return grep { !/\@\Q$name\E\./ } split(' ', "$state->{OnSuccess} $state->{OnFailure}");
 }
 # Such a follower waits for the job's end by itself, so the job must not wait for it.
-sub takes_lease {
-  my ($options, $name) = (qr/(?:--(?:ttl|wait|note)[ \0][^ \0]+[ \0]|--\w\S*?[ \0])*/, quotemeta($ENV{LEASE}));
-  return scalar($_[0] =~ m{(leasehold|cli/main\.js)[ \0](?:(?!lease[ \0])[^ \0]+[ \0])*lease[ \0]$options$name[ \0]});
+sub awaits_lease {
+  return scalar(grep { get($_) eq "$ENV{LEASE_MARK}\n" } map { glob("/proc/$_/task/*/comm") } processes_of_units(@_));
 }
-sub awaits_lease { return scalar(grep { takes_lease(get("/proc/$_/cmdline")) } processes_of_units(@_)) }
 sub note_follower {
-  my ($key, $since, $kind) = @_;
-  $followers{$key} = [$since, $kind] if !$followers{$key} || $since < $followers{$key}[0];
+  my ($key, $since, $is_server) = @_;
+  $followers{$key} = [$since, $is_server] if !$followers{$key} || $since < $followers{$key}[0];
 }
 # What nearly every service needs is the machine's, and a question about all of it is slow.
 my %basics_of;
@@ -53,10 +68,7 @@ sub trace_followers {
     @level = $with_needs->(@next);
     for my $state (grep { $_->{Type} eq 'oneshot' || $_->{ExecCondition} || $_->{ExecStartPre} } @level) {
       next if is_machines($manager, $state, $is_booting && !$is_named{$state->{Id}} ? 9e15 : 0);
-      my $is_wrapped = $state->{ExecStart} =~ /^\{ path=\S*leasehold ;/ && takes_lease($state->{ExecStart})
-        && !$state->{ExecCondition} && !$state->{ExecStartPre};
-      my $kind = $is_wrapped ? ${LEASE_TAKER} : is_server($manager, $state) ? ${SERVER} : ${TASK};
-      note_follower("$manager $state->{Id}", $since, $kind);
+      note_follower("$manager $state->{Id}", $since, is_server($manager, $state) + 0);
     }
   }
   return 0;
@@ -70,7 +82,7 @@ sub busy_services {
 # The search is long, and needless once the call is over and no service is busy.
 sub trace_calls {
   my ($is_at_work) = @_;
-  return if $ENV{LEASE} eq '';
+  return if !$ENV{LEASE_MARK};
   for my $manager (qw(--system --user)) {
     my @keys = grep { /^$manager / && $of_systemd{$_}[2] && !$is_traced{$_} } keys %of_systemd or next;
     next if !$is_at_work && !(my @busy = busy_services($manager)) && !$has_timed_out;
@@ -90,23 +102,28 @@ sub followers_at_work {
     my @busy = grep { $followers{"$manager $_"} } busy_services($manager);
     my @states = @busy ? states_of($manager, @busy) : ();
     $found{$_} = undef for $has_timed_out ? @keys : ();
-    my $kind_of = sub { $followers{"$manager $_[0]{Id}"}[1] };
-    my %is_taker = map { $_->{Id} => 1 } grep { $kind_of->($_) == ${LEASE_TAKER} || awaits_lease($_) } @states;
+    my %is_taker = map { $_->{Id} => 1 } grep { awaits_lease($_) } @states;
     for my $state (grep { !$is_taker{$_->{Id}} } @states) {
       my ($key, $is_queued) = ("$manager $state->{Id}", scalar($state->{ActiveState} =~ /^(inactive|failed)$/));
       next if !$is_queued && $state->{InactiveExitTimestampMonotonic} <= $followers{$key}[0];
       next if $is_queued && %is_taker && grep { $is_taker{$_} } services_before($manager, $state->{Id});
       # One that has ended since the list may have started the next, so it causes another look.
-      $found{$key} = { %$state, is_server => $kind_of->($state) == ${SERVER} }
+      $found{$key} = { %$state, is_server => $followers{$key}[1] }
         if is_at_work($state) || is_over($state) || $state->{Type} eq 'oneshot' && $state->{RemainAfterExit} eq 'no';
     }
   }
   return %found;
 }
-# Their queued start fails with this follower.
+# Their queued start fails with these units of a job, also through other tasks.
 sub servers_behind {
-  my ($manager, @users) = ((split(' ', $_[0]))[0], split(' ', $_[1]{RequiredBy}));
-  return if !@users;
-  return map { $_->{Id} } grep { $_->{Job} && $_->{Type} =~ /^(?!oneshot)\w/ } states_of($manager, @users);
+  my ($states, @keys, @servers) = @_;
+  for my $manager ($ENV{LEASE_MARK} ? qw(--system --user) : ()) {
+    my (@level, %is_seen) = @$states{grep { /^$manager / } @keys};
+    while (my @users = grep { !$is_seen{$_}++ } map { split(' ', "$_->{RequiredBy} $_->{BoundBy}") } @level) {
+      @level = grep { $_->{Job} && $_->{ActiveState} =~ /^(inactive|failed)$/ } states_of($manager, @users);
+      push(@servers, map { $_->{Id} } grep { $_->{Id} =~ /\.service$/ && $_->{Type} ne 'oneshot' } @level);
+    }
+  }
+  return @servers;
 }
 sub forget_followers { %followers = (); %is_traced = () }`;

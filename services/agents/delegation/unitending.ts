@@ -2,7 +2,7 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { PERL_CGROUPS, SYSTEM_CALLS } from "../perl.ts";
-import { PERL_FOLLOWERS } from "./followers.ts";
+import { markOf, PERL_FOLLOWERS } from "./followers.ts";
 
 const LAST_RESORT_MS = 30_000;
 const CLIENT = /^(systemctl|systemd-run|run0|docker|nerdctl|podman)/;
@@ -47,7 +47,7 @@ sub states_of {
   my $names = '-pId,LoadState,Type,RemainAfterExit,ActiveState,SubState,InvocationID,Job,FragmentPath'
     . ',DefaultDependencies,ControlGroup,MainPID,ControlPID,ActiveEnterTimestampMonotonic,ExecCondition,ExecStartPre'
     . ",CanStop,KillMode,OnSuccess,OnFailure,PartOf,NRestarts,StateChangeTimestampMonotonic,$PULLED_BY"
-    . ',InactiveExitTimestampMonotonic,ExecStart';
+    . ',InactiveExitTimestampMonotonic';
   my $text = ask_systemd($manager, 'show', $names, '--', @units);
   # A command is printed as it is, with its empty lines.
   my @paragraphs = split(/\n\n/, $text =~ s/^(Exec\w+=\{ path=.*? ; status=\S+ \})$/$1 =~ tr{\n}{ }r/gemsr);
@@ -268,7 +268,7 @@ sub units_left {
   my @overdue = grep { !$may_clean_up || !may_finish($left{$_}) } @known;
   # A server that still stops for its restart may be saving its data.
   my @due = grep { !$left{$_}{is_server} || $left{$_}{ActiveState} ne 'deactivating' || $is_cut{$_} } @overdue;
-  push(@cancelled, map { servers_behind($_, $left{$_}) } grep { $followers{$_} && !$is_cut{$_} } @due);
+  push(@cancelled, servers_behind(\%left, grep { !$is_cut{$_} } @due));
   $is_cut{$_} = 1 for @due;
   delete @of_systemd{grep { !$is_cut{$_} } @overdue};
   my @stopped = grep { $left{$_}{SubState} ne 'reload' } @overdue;
@@ -312,7 +312,7 @@ do {
 /** Each of `reports` is as the guard has given it. `lease` is the name of a job's lease, and empty for a member. */
 function withUnits(reports: readonly string[], script: string, lease: string): Promise<{ stdout: string }> {
   const options = {
-    env: { PATH: "/usr/bin:/bin", LEASE: lease },
+    env: { PATH: "/usr/bin:/bin", LEASE_MARK: lease && markOf(lease) },
     timeout: LAST_RESORT_MS,
   };
   return promisify(execFile)("perl", ["-e", script, "--", ...reports], options);
@@ -325,20 +325,21 @@ function withUnits(reports: readonly string[], script: string, lease: string): P
 const LIST_AT_WORK = `
 # The guard seeks the followers, and that must not delay the signal.
 $is_traced{$_} = 1 for keys %of_systemd;
-my %at_work = units_at_work();
+my (%at_work, @to_stop) = units_at_work();
 for my $key (grep { $at_work{$_} } keys %at_work) {
   my (undef, $unit) = split(' ', $key);
   my @apart = grep { index(get("/proc/$_/cgroup"), $unit) < 0 || get("/proc/$_/comm") =~ m'${CLIENT.source}' }
     processes_of_units($at_work{$key});
   my $waits = @apart || $at_work{$key}{is_server} || is_required($key, $at_work{$key});
   print("$key @{entry_of($key, $at_work{$key})} ", $waits ? 0 : 1, $/);
-  print("behind $_$/") for !$waits && $followers{$key} ? servers_behind($key, $at_work{$key}) : ();
-}`;
+  push(@to_stop, $key) if !$waits;
+}
+print("behind $_$/") for servers_behind({ %at_work }, @to_stop);`;
 
 /**
  * Passes a signal for the job on. The stop cancels the starts by which the guard would find these units, so `follow`
  * gets a report of each first, and says whether the guard has it. The guard's kill follows in any case. Returns the
- * servers whose start fails with a follower.
+ * servers whose start fails with them.
  */
 export async function stopUnits(reports: readonly string[], follow: (report: string) => boolean, lease = "") {
   const { stdout } = await withUnits(reports, scriptWith(LIST_AT_WORK), lease).catch(() => ({ stdout: "" }));
@@ -351,25 +352,32 @@ export async function stopUnits(reports: readonly string[], follow: (report: str
 }
 
 /**
- * A job must not wait for a follower that may fail for ever, or that waits for the job: by a call that asks for the
- * lease, or behind the job's own unit.
+ * A job must not wait for a follower that may fail for ever. Nor must it wait for a unit that waits for the job: by
+ * asking for the lease in a follower's call, or behind the job's own unit.
  */
 const LIST_LEFT = String.raw`
 my %all = units_at_work();
 my ($own) = get('/proc/self/cgroup') =~ m{^0::.*/([^/]+\.service)$}m;
-my %following = awaits_lease(grep { $_ } values %all) ? () : followers_at_work();
+my %following = followers_at_work();
 for my $key (sort keys %all) {
-  my ($state, $manager, $unit) = ($following{$key} || {}, split(' ', $key));
-  my $is_stuck = is_retry($state) || $state->{ActiveState} =~ /^(inactive|failed)$/
+  my ($state, $manager, $unit) = ($all{$key} || {}, split(' ', $key));
+  my $is_stuck = $all{$key} && awaits_lease($state) || $state->{Job} && $state->{ActiveState} =~ /^(inactive|failed)$/
     && grep({ $_ eq $own } busy_services($manager)) && grep { $_ eq $own } services_before($manager, $unit);
-  print("$unit ", exists $following{$key} && !$is_stuck ? 1 : 0, $/);
+  my $kind = $is_stuck ? 'stuck' : exists $following{$key} && !is_retry($state) ? 'follows' : 'left';
+  print("$kind $unit$/");
+  stop_all(\%all, $key) if $is_stuck;
 }`;
 
-/** The units that are still at work for a job, and the followers among them that it can wait for. */
+/**
+ * The units that are still at work for a job, and the followers among them that it can wait for. Those that are `stuck`
+ * wait for the job, and are stopped.
+ */
 export async function unitsLeftBy(reports: readonly string[], lease: string) {
-  const { stdout } = await withUnits(reports, scriptWith(LIST_LEFT), lease).catch(() => ({ stdout: "" }));
-  const namesBy = (pattern: RegExp): string[] => stdout.match(pattern) ?? [];
-  return { all: namesBy(/^\S+(?= \d$)/gm), followers: namesBy(/^\S+(?= 1$)/gm) };
+  const listing = reports.length === 0 ? null : withUnits(reports, scriptWith(LIST_LEFT), lease);
+  const stdout = (await listing?.catch(() => null))?.stdout ?? "";
+  const namesOf = (kinds: string): string[] =>
+    stdout.match(new RegExp(`(?<=^(?:${kinds}) )\\S+$`, "gm")) ?? [];
+  return { all: namesOf("follows|left"), followers: namesOf("follows"), stuck: namesOf("stuck") };
 }
 
 /** Kills them without a guard, and returns whether systemd has confirmed their end. */

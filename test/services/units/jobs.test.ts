@@ -81,7 +81,8 @@ const lost = new AbortController();
 let end = Infinity;
 process.on("SIGUSR2", () => { end = performance.now() + 2000; lost.abort(new Error("gone")); });
 const lease = { token: 1n, signal: lost.signal, timeToStop: () => Math.min(8000, end - performance.now()) };
-await supervise(lease, { name: "job", command: process.argv.slice(2) }, (_, text) => appendFileSync("/run/told", text));
+const run = { name: "job", command: process.argv.slice(2), linger: !!process.env.LINGER };
+await supervise(lease, run, (_, text) => appendFileSync("/run/told", text));
 `;
 const WORK = "/usr/bin/sleep 4711";
 const works = async (): Promise<boolean> => (await machine.tryRun(["pgrep", "-fx", WORK])).status === 0;
@@ -487,41 +488,64 @@ test("a follower that is queued behind the job's own unit is cancelled, and not 
   await machine.write("/run/supervising.mjs", SUPERVISING);
   await machine.write(
     "/etc/systemd/system/nightly.service",
-    `${task}${process.execPath} /run/supervising.mjs sh -c 'systemctl start dumps; sleep 1'\n`,
+    `${task}${process.execPath} /run/supervising.mjs sh -c 'systemctl start dumps; sleep 1'\n` +
+      "EnvironmentFile=/run/linger\n",
   );
   await machine.write(
     "/etc/systemd/system/dumps.service",
     `[Unit]\nOnSuccess=ships.service\n${task}sleep 1\n`,
   );
   await machine.write("/etc/systemd/system/ships.service", `[Unit]\nAfter=nightly.service\n${task}${WORK}\n`);
-  await machine.run(["systemctl", "start", "nightly"]);
-  assert.doesNotMatch(await machine.run(["systemctl", "list-jobs"]), /ships/);
-  assert.equal(await works(), false);
-});
-
-test("a server that stays stopped because its task was cut short is named", async () => {
-  await install("migrate", "oneshot");
-  await machine.write(
-    "/etc/systemd/system/shop.service",
-    "[Unit]\nRequires=migrate.service\nAfter=migrate.service\n[Service]\nExecStart=sleep 1000\n",
-  );
-  await machine.write(
-    "/etc/systemd/system/deploy.service",
-    "[Unit]\nOnSuccess=shop.service\n[Service]\nType=oneshot\nExecStart=sleep 1\n",
-  );
-  for (const signal of ["USR2", "TERM"]) {
+  for (const linger of ["", "yes"]) {
+    await machine.write("/run/linger", `LINGER=${linger}\n`);
     await machine.write("/run/told", "");
-    await startJob("systemctl start deploy; sleep 1000");
-    await endJob(signal);
+    await machine.run(["systemctl", "start", "nightly"]);
+    assert.doesNotMatch(await machine.run(["systemctl", "list-jobs"]), /ships/);
+    assert.match(await machine.run(["cat", "/run/told"]), /ships\.service waits for this job/);
     assert.equal(await works(), false);
-    assert.match(await machine.run(["cat", "/run/told"]), /shop\.service was still starting/, signal);
   }
 });
 
+test("a server that stays stopped because its task was cut short is named", async () => {
+  await install("converts", "oneshot");
+  await machine.write(
+    "/etc/systemd/system/portal.service",
+    "[Unit]\nRequires=seed.service\nAfter=seed.service\n[Service]\nExecStart=sleep 1000\n",
+  );
+  await machine.write(
+    "/etc/systemd/system/seed.service",
+    "[Unit]\nRequires=converts.service\nAfter=converts.service\n[Service]\nType=oneshot\nExecStart=true\n",
+  );
+  await machine.write(
+    "/etc/systemd/system/unpacks.service",
+    "[Unit]\nOnSuccess=portal.service\n[Service]\nType=oneshot\nExecStart=sleep 1\n",
+  );
+  for (const [signal, called] of Object.entries({ USR2: "unpacks", TERM: "portal" })) {
+    await machine.write("/run/told", "");
+    await startJob(`systemctl start ${called}; sleep 1000`);
+    await endJob(signal);
+    assert.equal(await works(), false);
+    assert.match(await machine.run(["cat", "/run/told"]), /portal\.service was still starting/, signal);
+  }
+});
+
+/** Asks for the lease that it is given, of a daemon that never answers. */
+const TAKER = `
+import { createServer } from "node:net";
+import { runWithLease } from "${built}/cli/leaserun.js";
+const path = "/run/silent-" + process.pid;
+await new Promise((done) => createServer().listen(path, done));
+process.on("unhandledRejection", () => {});
+void runWithLease({ name: process.argv[2], target: "unix:" + path, credentials: null, command: ["true"] });
+`;
+
 test("a follower that asks for the job's lease is neither awaited nor ended", async (t) => {
   const task = "[Service]\nType=oneshot\nExecStart=";
-  await machine.write("/run/leasehold.sh", "bash -c 'exec -a \"leasehold lease job --\" sleep 4714'\n");
-  await machine.write("/etc/systemd/system/queued.service", `${task}sh /run/leasehold.sh\n`);
+  await machine.write("/run/taker.mjs", TAKER);
+  await machine.write(
+    "/etc/systemd/system/queued.service",
+    `${task}${process.execPath} /run/taker.mjs job\n`,
+  );
   await machine.write("/etc/systemd/system/behind.service", `[Unit]\nAfter=queued.service\n${task}true\n`);
   await machine.write(
     "/etc/systemd/system/first.service",
@@ -537,13 +561,14 @@ test("a follower that asks for the job's lease is neither awaited nor ended", as
 test("G13: a follower with another lease, and an empty line in a command, ends with the job", async () => {
   const task = "[Service]\nType=oneshot\nExecStart=";
   const [mail, other] = [
-    "ExecStart=echo 'Subject: done\\n\\nType=simple'\n",
-    "leasehold lease prune -- tag job .",
+    "ExecStartPre=echo 'Subject: done\\n\\nType=simple'\n",
+    `${process.execPath} /run/taker.mjs prune leasehold lease job --`,
   ];
-  await machine.write("/etc/systemd/system/prune.service", `${task}sh -c '${WORK}; :' ${other}\n${mail}`);
+  await machine.write("/run/taker.mjs", TAKER);
+  await machine.write("/etc/systemd/system/trims.service", `${task}sh -c '${other} & ${WORK}'\n${mail}`);
   await machine.write(
     "/etc/systemd/system/saves.service",
-    `[Unit]\nOnSuccess=prune.service\n${task}sleep 1\n${mail}`,
+    `[Unit]\nOnSuccess=trims.service\n${task}sleep 1\n${mail}`,
   );
   await startJob("systemctl start saves; sleep 1000");
   await endJob("USR2");
