@@ -428,6 +428,10 @@ export class PairDriver {
     onOwnOutletsOff(this.pair);
   }
 
+  set awaitsOwnReading(isOverdue: boolean) {
+    this.pair.awaitsOwnReading = isOverdue;
+  }
+
   get shots(): readonly Shot[] {
     return this.pair.shots;
   }

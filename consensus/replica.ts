@@ -151,6 +151,9 @@ export class Replica {
   readsAsOff(): void {
     this.pairDriver.readsAsOff();
   }
+  set awaitsOwnReading(isOverdue: boolean) {
+    this.pairDriver.awaitsOwnReading = isOverdue;
+  }
 
   /** For an operator's shot. Null if it needs no turn. */
   turnAgainst(target: NodeId, now: Millis): ReturnType<PairDriver["turnAgainst"]> {

@@ -116,6 +116,10 @@ export function judgeShotNow(pair: Pair, facts: PairFacts, now: Millis): Verdict
     return refuse("an operator's shot at this node may be on its way, so it holds its own fire");
   if (now < (pair.splits.earlier ?? now))
     return refuse(`a shot of ${peer} from the last split may be on its way, so this node holds its own fire`);
+  if (pair.awaitsOwnReading)
+    return refuse(
+      `it holds its fire until its own outlets answer, because they may be swapped with those of ${peer}`,
+    );
   if (mayHaveWaited(pair, facts) && now < pair.stoodStillUntil + timing.ttl)
     return refuse(
       `this daemon was paused for ${Math.round(pair.stoodStillFor)} ms, so ${peer} may hear it again`,

@@ -81,6 +81,8 @@ export interface Pair {
   exposure: Exposure | null;
   /** This node's own outlets have read as off in this split (R8). */
   readsAsOff: boolean;
+  /** A reading of them is overdue, and may yet say so. */
+  awaitsOwnReading: boolean;
   /** An operator has said in this split that the peer is off, and may be at work on it (F9). */
   staysOff: boolean;
   /** A shot by another level would give the peer the boot that these are to show. */
@@ -129,6 +131,7 @@ export const createPair = (now: Millis): Pair => ({
   bystanders: [],
   exposure: null,
   readsAsOff: false,
+  awaitsOwnReading: false,
   staysOff: false,
   underTest: null,
   attempts: [],

@@ -35,8 +35,8 @@ export type Inspection =
 export interface InspectableDevice extends FenceDevice {
   /** The same device, which neither switches off nor vouches for an outlet that it names after one of `nodes` (R8). */
   sparing(nodes: readonly string[]): FenceDevice;
-  /** Like `status`, but ends as soon as a command or a status needs the device. */
-  inspect(outlet: string, timeout: Millis): Promise<Inspection>;
+  /** Like `status`, but ends as soon as a command or a status needs the device. A glance skips `settle`. */
+  inspect(outlet: string, timeout: Millis, isGlance?: boolean): Promise<Inspection>;
   /** Why the newest commands and queries have failed; null if the last one succeeded. */
   trouble(): string | null;
   /** The outlet has read as off while its node ran. Until it reads as on, `status` gives null for off (R8). */

@@ -14,7 +14,7 @@ import type { Move } from "../storage/copies.ts";
 import { LANDING_MS, leftOff, RECALL_MS, yetToGoOff } from "./journal.ts";
 import { watchLeftTies } from "./leftties.ts";
 import { isHeard, keepsRunning } from "./outlets.ts";
-import { checkOwnOutlets } from "./ownoutlets.ts";
+import { watchOwnOutlets } from "./ownoutlets.ts";
 import { shareFindings } from "./peerfindings.ts";
 import { reportSpentShots } from "./spentshots.ts";
 import { restoreSupplies } from "./supplies.ts";
@@ -173,7 +173,6 @@ export function watchAftermath(parts: NodeParts, propose: (command: Command) => 
         propose({ type: "may-switch-on", node: parts.self });
     }
     await parts.fencing.unrecorded.endOutlived((node) => isHeard(parts, node));
-    await checkOwnOutlets(parts);
     await noteOutlivedShots(parts);
     if (now() < replica.validUntil && replica.leader !== null) {
       parts.fencing.findings.followDocument();
@@ -203,10 +202,13 @@ export function watchAftermath(parts: NodeParts, propose: (command: Command) => 
     if (await recallByJournal(parts)) recallAt = Number.POSITIVE_INFINITY;
   };
   const askPeers = shareFindings(parts);
+  const lookAtOwnOutlets = watchOwnOutlets(parts);
   const tick = (): void => {
     if (replica.ledger.document?.devices === undefined) return;
     reportSpentShots(parts);
     void askPeers();
+    // On its own, because it must be through before this node's turn.
+    lookAtOwnOutlets();
     if (isBusy) return;
     isBusy = true;
     look()

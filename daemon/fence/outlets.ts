@@ -43,12 +43,12 @@ const failed = (trouble: string): Inspection => ({ status: null, trouble, gaveWa
 const specOf = ({ replica }: NodeParts, { device }: Outlet) =>
   replica.ledger.document?.devices?.find(({ name }) => name === device);
 
-export async function inspectHere(parts: NodeParts, outlet: Outlet): Promise<Inspection> {
+export async function inspectHere(parts: NodeParts, outlet: Outlet, isGlance = false): Promise<Inspection> {
   const spec = specOf(parts, outlet);
   // An outlet comes from a valid document, so this node has not applied that one yet, as at the founding.
   if (spec === undefined)
     return { status: null, trouble: "this node's document does not name the device yet", gaveWay: true };
-  return openDeviceOf(parts.replica.ledger.document!, spec).inspect(outlet.outlet, spec.timeout);
+  return openDeviceOf(parts.replica.ledger.document!, spec).inspect(outlet.outlet, spec.timeout, isGlance);
 }
 
 /** An answer by other settings than the asker's would count for those. An earlier release sends none. */

@@ -11,22 +11,51 @@ import { describeOutlet, inspectHere, isHeard } from "./outlets.ts";
 
 /** The peer's shot begins its turn, and may need the device's only session. */
 const LAST_SHARE = 0.5;
+/** A reading is overdue after twice the time of the last one, but not sooner than this. */
+const PATIENCE_MS = 1000;
+/** Keeps the trial in contact apart from the first routine queries, and from the peer's trial. */
+const FIRST_TRIAL_MS = 30_000;
+const TRIAL_EVERY_MS = 30 * 60_000;
+
+/** How the last reading of each level has gone. After one that has hung, no shot waits for the next. */
+export type Readings = Map<string, { readonly took: Millis; readonly hasHung: boolean }>;
+
+async function isOff(parts: NodeParts, level: readonly Outlet[], readings: Readings): Promise<boolean> {
+  const { replica, self, now } = parts;
+  const [key, began] = [level.map(describeOutlet).join(), now()];
+  const { took = 0, hasHung = false } = readings.get(key) ?? {};
+  const patience = Math.max(
+    PATIENCE_MS,
+    Math.min(2 * took, (LAST_SHARE * reachOf(replica.ledger, self)) / 2),
+  );
+  const overdue = setTimeout(() => {
+    replica.awaitsOwnReading = !hasHung;
+  }, patience).unref();
+  try {
+    // This node's turn may come before `settle` is over, and the first "off" already forbids its shot.
+    const read = await Promise.all(level.map((outlet) => inspectHere(parts, outlet, true)));
+    const hasFailed = read.some(({ status }) => status === null);
+    if (!read.some((each) => each.status === null && each.gaveWay))
+      readings.set(key, { took: now() - began, hasHung: hasFailed && now() - began > patience });
+    return read.every(({ status }) => status === "off");
+  } finally {
+    clearTimeout(overdue);
+    replica.awaitsOwnReading = false;
+  }
+}
 
 /** The level of this node that reads as off although it runs, or null. */
-async function findOwnLevelOff(parts: NodeParts): Promise<readonly Outlet[] | null> {
+async function findOwnLevelOff(parts: NodeParts, readings: Readings): Promise<readonly Outlet[] | null> {
   const { replica, self, now } = parts;
   const { ledger, arbitration } = replica;
   if (ledger.level < SHOTS_FROM || arbitration.phase !== "apart" || arbitration.peer === null) return null;
   const turn = replica.turnAgainst(arbitration.peer, now());
   if (turn?.mine !== false || turn.at - now() > LAST_SHARE * reachOf(ledger, self)) return null;
   // The peer knows only the ledger, and not what a routine query has found during this split.
-  // A device with `settle` reads as off before it acts.
   const isTelling = (outlet: Outlet): boolean =>
-    !isDoubt(findingOf(ledger.outlets, ledger.document, self, outlet)) &&
-    !ledger.document?.devices?.some((spec) => spec.name === outlet.device && "settle" in spec && spec.settle);
+    !isDoubt(findingOf(ledger.outlets, ledger.document, self, outlet));
   for (const level of nodeSpecOf(ledger, self)?.power?.filter((all) => all.every(isTelling)) ?? []) {
-    const read = await Promise.all(level.map((outlet) => inspectHere(parts, outlet)));
-    if (read.every(({ status }) => status === "off")) return level;
+    if (await isOff(parts, level, readings)) return level;
   }
   return null;
 }
@@ -34,10 +63,11 @@ async function findOwnLevelOff(parts: NodeParts): Promise<readonly Outlet[] | nu
 export async function checkOwnOutlets(
   parts: NodeParts,
   wait: (ms: Millis) => unknown = sleep,
+  readings: Readings = new Map(),
 ): Promise<void> {
   const { replica, fencing, self, log } = parts;
   const { document } = replica.ledger;
-  const outlets = await findOwnLevelOff(parts);
+  const outlets = await findOwnLevelOff(parts, readings);
   // The split may have ended during the queries.
   if (outlets === null || replica.arbitration.phase !== "apart") return;
   const { peer } = replica.arbitration;
@@ -54,4 +84,28 @@ export async function checkOwnOutlets(
   if (fencing.isKeptOff(peer) || replica.ledger.shots.get(peer)?.staysOff) return;
   if (switchesOn(document) && document?.arbitration?.switchOn !== false)
     await fencing.power({ node: self, action: "on", outlets, until: Number.MAX_SAFE_INTEGER });
+}
+
+/** Returns what to call each second. In contact, it learns whether a split's reading would be worth waiting for. */
+export function watchOwnOutlets(parts: NodeParts): () => void {
+  const { replica, self, now, log } = parts;
+  const readings: Readings = new Map();
+  let [isBusy, triedAt] = [false, now()];
+  const look = async (): Promise<void> => {
+    const { phase, peer } = replica.arbitration;
+    if (phase !== "together" || peer === null) return checkOwnOutlets(parts, sleep, readings);
+    const pause = (readings.size === 0 ? 0 : TRIAL_EVERY_MS) + FIRST_TRIAL_MS * (self < peer ? 1 : 1.5);
+    if (replica.ledger.level < SHOTS_FROM || now() < triedAt + pause) return;
+    triedAt = now();
+    for (const level of nodeSpecOf(replica.ledger, self)?.power ?? []) await isOff(parts, level, readings);
+  };
+  return () => {
+    if (isBusy) return;
+    isBusy = true;
+    look()
+      .catch((error: Error) => log.warn(`this node's own outlets could not be read: ${error.message}`))
+      .finally(() => {
+        isBusy = false;
+      });
+  };
 }

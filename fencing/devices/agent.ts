@@ -91,9 +91,9 @@ export function agentDriver(spec: RemoteDeviceSpec): Driver {
       if (code !== EXIT_DONE) throw new Error(failure);
       if (action === "off") switchedOff.set(outlet, performance.now() + Math.max(spec.bound, spec.timeout));
     },
-    async read(outlet, deadline) {
+    async read(outlet, deadline, isGlance) {
       const status = await read(outlet, deadline);
-      if (status === "on" || spec.settle === undefined) return { status };
+      if (status === "on" || isGlance || spec.settle === undefined) return { status };
       await sleep(spec.settle, undefined, { signal: deadline.signal });
       return { status: await read(outlet, deadline) };
     },

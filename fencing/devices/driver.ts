@@ -15,7 +15,8 @@ export interface Driver {
   /** What to check if the device stays silent. */
   readonly advice?: string;
   switch(outlet: string, action: "off" | "on", deadline: Deadline, spared: readonly string[]): Promise<void>;
-  read(outlet: string, deadline: Deadline): Promise<OutletState>;
+  /** A glance does not wait for `settle`, so its "off" is no proof. */
+  read(outlet: string, deadline: Deadline, isGlance?: boolean): Promise<OutletState>;
 }
 
 /** Throws if the device's name for an outlet is that of a node which must be spared. */
@@ -38,8 +39,8 @@ export function deviceOf(name: string, driver: Driver): InspectableDevice {
   const inspections = new Set<AbortController>();
   const distrusted = new Set<string>();
 
-  async function read(outlet: string, deadline: Deadline): Promise<OutletState> {
-    const state = await driver.read(outlet, deadline);
+  async function read(outlet: string, deadline: Deadline, isGlance = false): Promise<OutletState> {
+    const state = await driver.read(outlet, deadline, isGlance);
     if (state.status === "on") distrusted.delete(outlet);
     return state;
   }
@@ -121,11 +122,11 @@ export function deviceOf(name: string, driver: Driver): InspectableDevice {
     sparing,
     trouble: () => trouble,
     distrust: (outlet) => void distrusted.add(outlet),
-    async inspect(outlet, timeout) {
+    async inspect(outlet, timeout, isGlance) {
       const stop = new AbortController();
       inspections.add(stop);
       try {
-        return await request(timeout, (deadline) => read(outlet, deadline), stop);
+        return await request(timeout, (deadline) => read(outlet, deadline, isGlance), stop);
       } catch (error) {
         return {
           status: null,

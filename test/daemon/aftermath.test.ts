@@ -381,6 +381,9 @@ test("R8: a node that runs while its own outlet is off in a split gives up, and 
   parts.fencing = boot().fencing;
   ledger.outlets = proofsOf(ledger.document, alpha, [outlet]);
   assert.deepEqual(await after(false), [4, "wrong", true], "the cables may have changed since its test");
+  parts.fencing = boot().fencing;
+  Object.assign(ledger.document!.devices![0]!, { settle: 2000 });
+  assert.deepEqual(await after(false), [5, "wrong", true], "a device with settle");
 });
 
 test("a record of the journal is read although a power cut has torn the one before", async (t) => {
@@ -452,4 +455,23 @@ test("F9: an operator's --off counts if it arrives while the journal is read", a
   ledger.shots.set(alpha, { by: beta, id: "2", lasts: 9000, staysOff: true, index: logIndex(21) });
   await recalled;
   assert.equal(state.isOn, false);
+});
+
+test("R8: a shot waits for an overdue reading of the own outlet, unless the last one has hung", async (t) => {
+  const { pdu, ledger, boot } = await rack(t);
+  const parts = { ...boot(), self: alpha };
+  ledger.level = 4;
+  Object.assign(ledger.document!.devices![0]!, { timeout: 2000 });
+  const replica = Object.assign(parts.replica, {
+    arbitration: { phase: "apart", peer: beta },
+    turnAgainst: () => ({ mine: false, at: parts.now() }),
+  });
+  const told: boolean[] = [];
+  Object.defineProperty(replica, "awaitsOwnReading", { set: (isOverdue) => told.push(isOverdue) });
+  await pdu.behave({ type: "dead" });
+  const readings = new Map();
+  await checkOwnOutlets(parts, () => {}, readings);
+  assert.deepEqual(told.splice(0), [true, false]);
+  await checkOwnOutlets(parts, () => {}, readings);
+  assert.ok(!told.includes(true));
 });

@@ -247,6 +247,11 @@ test("an agent ends at its deadline even if the daemon is frozen", async (t) => 
   await until("its child to end", LONG_MS, 10, () => !existsSync(`/proc/${pid}/exe`) || null);
 });
 
+test("R8: a glance at a node's own outlet does not wait for settle", async () => {
+  const { device } = scripted("echo Status: OFF; exit 2", ", settle: 10m");
+  assert.equal((await device.inspect("1", 60_000, true)).status, "off");
+});
+
 test("R8: with settle, off counts only if it is read a second time", async () => {
   const briefly = scripted(
     "[ -s $notes ] && exit 0; echo read >$notes; echo Status: OFF; exit 2",

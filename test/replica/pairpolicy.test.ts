@@ -118,6 +118,18 @@ test("R11: in a split, operators' shots on the two nodes are a turn apart", asyn
   assert.ok(Math.abs(firedAt[0]! - firedAt[1]!) > pair.at("a").replica.ledger.document!.devices![0]!.bound);
 });
 
+test("R8: a node holds its fire while the reading of its own outlets is overdue", async () => {
+  const pair = await new Pair().together();
+  const { replica } = pair.at("a");
+  await pair.stop("b");
+  pair.cut();
+  replica.awaitsOwnReading = true;
+  await pair.live(2500);
+  assert.deepEqual(pair.asked, []);
+  replica.awaitsOwnReading = false;
+  await pair.until("its shot", () => pair.asked.length > 0);
+});
+
 test("R8: a holder whose own outlets read as off in a split neither serves nor fires", async () => {
   const pair = await new Pair().together();
   const { replica } = pair.at("a");
