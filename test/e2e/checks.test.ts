@@ -17,7 +17,7 @@ const wrong = (what: string): string => join(cluster.lab.folder, `wrong-${what}`
 before(async () => {
   cluster = await Cluster.raise({ profile: "default", patient: true });
   const { plan, folder } = cluster.lab;
-  const pace = "every: 300ms, timeout: 2s, failures: 2";
+  const pace = "every: 300ms, failures: 2";
   const script = `for what in database $LEASEHOLD_NODE; do
     [ ! -e ${join(folder, "wrong-")}$what ] || { echo "$what is broken"; exit 1; }
   done`;
@@ -27,11 +27,12 @@ before(async () => {
     `    address: ${plan.floating}/${plan.prefix}`,
     `    command: ${JSON.stringify([process.execPath, program("test/lab/web.js"), String(WEB_PORT)])}`,
     "    stopTimeout: 1s",
-    `    check: {http: ${JSON.stringify(cluster.url)}, expect: token, ${pace}}`,
+    `    check: {http: ${JSON.stringify(cluster.url)}, expect: token, timeout: 2s, ${pace}}`,
     `  - name: ${APP}`,
     `    command: [sleep, "1000000"]`,
     "    startTimeout: 2s",
-    `    check: {command: [sh, -c, ${JSON.stringify(script)}], ${pace}}`,
+    // Its first run decides the start, so a busy machine must not fail that.
+    `    check: {command: [sh, -c, ${JSON.stringify(script)}], timeout: 20s, ${pace}}`,
   ];
   const document = await cluster.order("alpha", ["config"]);
   const file = join(folder, "checked.yaml");

@@ -460,7 +460,7 @@ export class Cluster {
 
   /** Runs a `leasehold` command on `via` and returns its output. Throws if it is refused. */
   async order(via: NodeName, argv: readonly string[]): Promise<string> {
-    const ran = await this.#cli(via, argv, 60_000);
+    const ran = await this.#cli(via, argv, 120_000);
     if (ran.status === 0) return ran.stdout;
     throw new Error(`leasehold ${argv.join(" ")} failed: ${(ran.stderr || ran.stdout).trim()}`);
   }

@@ -535,7 +535,7 @@ import { createServer } from "node:net";
 import { runWithLease } from "${built}/cli/leaserun.js";
 const path = "/run/silent-" + process.pid;
 await new Promise((done) => createServer().listen(path, done));
-process.on("unhandledRejection", () => {});
+process.on("unhandledRejection", () => {}).on("SIGTERM", () => process.exit());
 void runWithLease({ name: process.argv[2], target: "unix:" + path, credentials: null, command: ["true"] });
 `;
 
