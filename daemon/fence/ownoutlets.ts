@@ -17,29 +17,44 @@ const PATIENCE_MS = 1000;
 const FIRST_TRIAL_MS = 30_000;
 const TRIAL_EVERY_MS = 30 * 60_000;
 
-/** How the last reading of each level has gone. After one that has hung, no shot waits for the next. */
-export type Readings = Map<string, { readonly took: Millis; readonly hasHung: boolean }>;
+export interface Readings {
+  /** How the last reading of each level has gone. After one that has hung, no shot waits for the next. */
+  readonly last: Map<string, { readonly took: Millis; readonly hasHung: boolean }>;
+  /** In this split. A device that is always slow must not cost every turn. */
+  hasCostTurn: boolean;
+}
 
-async function isOff(parts: NodeParts, level: readonly Outlet[], readings: Readings): Promise<boolean> {
+export const noReadings = (): Readings => ({ last: new Map(), hasCostTurn: false });
+
+/** `turnAt`: when this node's next turn begins. */
+async function isOff(
+  parts: NodeParts,
+  level: readonly Outlet[],
+  readings: Readings,
+  turnAt: Millis,
+): Promise<boolean> {
   const { replica, self, now } = parts;
   const [key, began] = [level.map(describeOutlet).join(), now()];
-  const { took = 0, hasHung = false } = readings.get(key) ?? {};
+  const { took = 0, hasHung = false } = readings.last.get(key) ?? {};
   const patience = Math.max(
     PATIENCE_MS,
     Math.min(2 * took, (LAST_SHARE * reachOf(replica.ledger, self)) / 2),
   );
+  let holdsFire = false;
   const overdue = setTimeout(() => {
-    replica.awaitsOwnReading = !hasHung;
+    holdsFire = !hasHung && !readings.hasCostTurn;
+    replica.awaitsOwnReading = holdsFire;
   }, patience).unref();
   try {
     // This node's turn may come before `settle` is over, and the first "off" already forbids its shot.
     const read = await Promise.all(level.map((outlet) => inspectHere(parts, outlet, true)));
     const hasFailed = read.some(({ status }) => status === null);
     if (!read.some((each) => each.status === null && each.gaveWay))
-      readings.set(key, { took: now() - began, hasHung: hasFailed && now() - began > patience });
+      readings.last.set(key, { took: now() - began, hasHung: hasFailed && now() - began > patience });
     return read.every(({ status }) => status === "off");
   } finally {
     clearTimeout(overdue);
+    readings.hasCostTurn ||= holdsFire && now() >= turnAt;
     replica.awaitsOwnReading = false;
   }
 }
@@ -55,7 +70,7 @@ async function findOwnLevelOff(parts: NodeParts, readings: Readings): Promise<re
   const isTelling = (outlet: Outlet): boolean =>
     !isDoubt(findingOf(ledger.outlets, ledger.document, self, outlet));
   for (const level of nodeSpecOf(ledger, self)?.power?.filter((all) => all.every(isTelling)) ?? []) {
-    if (await isOff(parts, level, readings)) return level;
+    if (await isOff(parts, level, readings, turn.at)) return level;
   }
   return null;
 }
@@ -63,7 +78,7 @@ async function findOwnLevelOff(parts: NodeParts, readings: Readings): Promise<re
 export async function checkOwnOutlets(
   parts: NodeParts,
   wait: (ms: Millis) => unknown = sleep,
-  readings: Readings = new Map(),
+  readings = noReadings(),
 ): Promise<void> {
   const { replica, fencing, self, log } = parts;
   const { document } = replica.ledger;
@@ -89,15 +104,17 @@ export async function checkOwnOutlets(
 /** Returns what to call each second. In contact, it learns whether a split's reading would be worth waiting for. */
 export function watchOwnOutlets(parts: NodeParts): () => void {
   const { replica, self, now, log } = parts;
-  const readings: Readings = new Map();
+  const readings = noReadings();
   let [isBusy, triedAt] = [false, now()];
   const look = async (): Promise<void> => {
     const { phase, peer } = replica.arbitration;
     if (phase !== "together" || peer === null) return checkOwnOutlets(parts, sleep, readings);
-    const pause = (readings.size === 0 ? 0 : TRIAL_EVERY_MS) + FIRST_TRIAL_MS * (self < peer ? 1 : 1.5);
+    readings.hasCostTurn = false;
+    const pause = (readings.last.size === 0 ? 0 : TRIAL_EVERY_MS) + FIRST_TRIAL_MS * (self < peer ? 1 : 1.5);
     if (replica.ledger.level < SHOTS_FROM || now() < triedAt + pause) return;
     triedAt = now();
-    for (const level of nodeSpecOf(replica.ledger, self)?.power ?? []) await isOff(parts, level, readings);
+    for (const level of nodeSpecOf(replica.ledger, self)?.power ?? [])
+      await isOff(parts, level, readings, Infinity);
   };
   return () => {
     if (isBusy) return;

@@ -19,7 +19,7 @@ import {
   watchAftermath,
 } from "../../daemon/fence/aftermath.ts";
 import { readJournal, unjudgedTargets } from "../../daemon/fence/journal.ts";
-import { checkOwnOutlets } from "../../daemon/fence/ownoutlets.ts";
+import { checkOwnOutlets, noReadings } from "../../daemon/fence/ownoutlets.ts";
 import { restoreSupplies } from "../../daemon/fence/supplies.ts";
 import { endPassesAfterFall, noteFatalShots, outliveEarlierOrders } from "../../daemon/fence/unfinished.ts";
 import type { NodeParts } from "../../daemon/parts.ts";
@@ -457,7 +457,7 @@ test("F9: an operator's --off counts if it arrives while the journal is read", a
   assert.equal(state.isOn, false);
 });
 
-test("R8: a shot waits for an overdue reading of the own outlet, unless the last one has hung", async (t) => {
+test("R8: a shot waits for an overdue reading of the own outlet, but not in each turn", async (t) => {
   const { pdu, ledger, boot } = await rack(t);
   const parts = { ...boot(), self: alpha };
   ledger.level = 4;
@@ -469,9 +469,11 @@ test("R8: a shot waits for an overdue reading of the own outlet, unless the last
   const told: boolean[] = [];
   Object.defineProperty(replica, "awaitsOwnReading", { set: (isOverdue) => told.push(isOverdue) });
   await pdu.behave({ type: "dead" });
-  const readings = new Map();
+  const readings = noReadings();
   await checkOwnOutlets(parts, () => {}, readings);
   assert.deepEqual(told.splice(0), [true, false]);
-  await checkOwnOutlets(parts, () => {}, readings);
-  assert.ok(!told.includes(true));
+  await checkOwnOutlets(parts, () => {}, { ...readings, hasCostTurn: false });
+  assert.ok(!told.includes(true), "after a reading that has hung");
+  await checkOwnOutlets(parts, () => {}, { ...readings, last: new Map() });
+  assert.ok(!told.includes(true), "after one that has cost a turn");
 });
