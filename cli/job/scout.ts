@@ -43,7 +43,8 @@ sub tell_tasks {
   }
   my %found = followers_at_work();
   tell_calls($to_guard, %found);
-  syswrite($to_guard, "-\n") if !%found && !$had_calls;
+  # One that asks for the lease may give up, and go on or be followed.
+  syswrite($to_guard, "-\n") if !%found && !$had_calls && !$has_taker;
 }
 sub hear_scout {
   while ($scout && is_readable($news, 0)) { $scout = 0 if !sysread($news, $unread, 65536, length $unread) }

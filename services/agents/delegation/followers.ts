@@ -15,11 +15,14 @@ export const markOf = (lease: string): string =>
  * of another lease's command. Every user can read a thread's name, and `ps` shows only that of the first thread.
  */
 export function markAsTaker(lease: string): void {
+  const mark = markOf(lease);
   try {
     const thread = readdirSync("/proc/self/task").find((id) => id !== String(process.pid));
-    writeFileSync(`/proc/self/task/${thread}/comm`, markOf(lease));
-  } catch {
-    // Without /proc, no job has followers.
+    writeFileSync(`/proc/self/task/${thread}/comm`, mark);
+  } catch (error) {
+    // ReadOnlyPaths=/ covers /proc too. The title names the first thread.
+    if ((error as NodeJS.ErrnoException).code !== "ENOENT")
+      process.title = `${mark} leasehold lease ${lease}`;
   }
 }
 
@@ -37,9 +40,15 @@ sub named_after {
   my ($name, $state) = ($unit =~ s/\.\w+$//r, $last_state{"$manager $unit"} || {});
   return grep { !/\@\Q$name\E\./ } split(' ', "$state->{OnSuccess} $state->{OnFailure}");
 }
-# Such a follower waits for the job's end by itself, so the job must not wait for it.
+sub marks_of { return map { get($_) =~ /^(lh:\S+)$/ } map { glob("/proc/$_/task/*/comm") } @_ }
+my (%is_held, $has_taker);
+# Such a follower waits for the job's end, so the job must not wait for it. A job inside another holds that lease too.
 sub awaits_lease {
-  return scalar(grep { get($_) eq "$ENV{LEASE_MARK}\n" } map { glob("/proc/$_/task/*/comm") } processes_of_units(@_));
+  my @marks = marks_of(processes_of_units(@_)) or return 0;
+  for (my $pid = %is_held ? 0 : $$; $pid > 1; ($pid) = get("/proc/$pid/stat") =~ /.*\) \S (\d+)/s) {
+    $is_held{$_} = 1 for $ENV{LEASE_MARK}, marks_of($pid);
+  }
+  return scalar(grep { $is_held{$_} } @marks);
 }
 sub note_follower {
   my ($key, $since, $is_server) = @_;
@@ -103,6 +112,7 @@ sub followers_at_work {
     my @states = @busy ? states_of($manager, @busy) : ();
     $found{$_} = undef for $has_timed_out ? @keys : ();
     my %is_taker = map { $_->{Id} => 1 } grep { awaits_lease($_) } @states;
+    $has_taker = 1 if %is_taker;
     for my $state (grep { !$is_taker{$_->{Id}} } @states) {
       my ($key, $is_queued) = ("$manager $state->{Id}", scalar($state->{ActiveState} =~ /^(inactive|failed)$/));
       next if !$is_queued && $state->{InactiveExitTimestampMonotonic} <= $followers{$key}[0];

@@ -558,6 +558,41 @@ test("a follower that asks for the job's lease is neither awaited nor ended", as
   assert.match(await machine.run(["systemctl", "list-jobs"]), /behind/);
 });
 
+test("G13: a follower that gives up asking for the lease is a part of the job again", async () => {
+  const task = "[Service]\nType=oneshot\nExecStart=";
+  await machine.write("/run/taker.mjs", TAKER);
+  await machine.write(
+    "/etc/systemd/system/tries.service",
+    `${task}-timeout 6 ${process.execPath} /run/taker.mjs job\nExecStart=${WORK}\n`,
+  );
+  await machine.write(
+    "/etc/systemd/system/opens.service",
+    `[Unit]\nOnSuccess=tries.service\n${task}sleep 1\n`,
+  );
+  await startJob("systemctl start opens; sleep 1000");
+  await endJob("USR2");
+  assert.equal(await works(), false);
+});
+
+test("a job does not wait for a hardened follower that asks for the lease of an enclosing job", async (t) => {
+  const task = "[Service]\nType=oneshot\nExecStart=";
+  await machine.write("/run/taker.mjs", TAKER);
+  await machine.write(
+    "/etc/systemd/system/sealed.service",
+    `${task}${process.execPath} /run/taker.mjs outer\nReadOnlyPaths=/\nReadWritePaths=/run\n`,
+  );
+  await machine.write(
+    "/etc/systemd/system/inner.service",
+    `[Unit]\nOnSuccess=sealed.service\n${task}sleep 1\n`,
+  );
+  const enclosed = `import { markAsTaker } from "${built}/services/agents/delegation/followers.js";
+markAsTaker("outer");${SUPERVISING}`;
+  await machine.write("/run/enclosed.mjs", enclosed);
+  t.after(() => machine.run(["systemctl", "stop", "sealed"]));
+  await machine.run([process.execPath, "/run/enclosed.mjs", "sh", "-c", "systemctl start inner; sleep 1"]);
+  assert.equal((await machine.run(["systemctl", "show", "-PActiveState", "sealed"])).trim(), "activating");
+});
+
 test("G13: a follower with another lease, and an empty line in a command, ends with the job", async () => {
   const task = "[Service]\nType=oneshot\nExecStart=";
   const [mail, other] = [
