@@ -5,8 +5,8 @@ import { isatty } from "node:tty";
 import { connectLeases, type Lease } from "../client/leases.ts";
 import type { Credentials } from "../client/wire.ts";
 import { LeaseholdError } from "../errors.ts";
-import { markAsTaker, markOf } from "../services/agents/delegation/followers.ts";
-import { endUnits, stopUnits, unitsLeftBy } from "../services/agents/delegation/unitending.ts";
+import { markOf, showLease, stayForHolder } from "../services/agents/delegation/leasemarks.ts";
+import { endUnits, stopUnits } from "../services/agents/delegation/unitending.ts";
 import {
   containersOfJob,
   describeGuest,
@@ -18,6 +18,7 @@ import {
 } from "./job/container.ts";
 import { ignoresHangup } from "./job/inherited.ts";
 import { startJob } from "./job/job.ts";
+import { describeOverdue, watchLeftUnits } from "./job/leftunits.ts";
 import { securePodman } from "./job/podman.ts";
 import { stopOfUnit } from "./job/scope.ts";
 import { ABSENCE_MS, lookAtLease } from "./leasewatch.ts";
@@ -65,7 +66,7 @@ export async function runWithLease(run: LeaseRun): Promise<number> {
       : `leasehold: ${text}`;
     process.stderr.write(`${line}\n`);
   };
-  markAsTaker(run.name);
+  showLease(run.name, false);
   if (ignoresHangup) process.on("SIGHUP", () => {});
   const interrupt = new AbortController();
   const giveUp = (): void => interrupt.abort(new Error("interrupted while waiting"));
@@ -82,13 +83,23 @@ export async function runWithLease(run: LeaseRun): Promise<number> {
     endpoints: [run.target],
     ...(run.credentials === null ? {} : { credentials: run.credentials }),
   });
-  const lease = await leases.acquire(run.name, {
-    ttl: run.ttl,
-    wait: run.wait,
-    note: run.note,
-    signal: interrupt.signal,
-    onWaiting: reportOutage((why) => say("waiting", `still waiting; no node can grant ${run.name}: ${why}`)),
-  });
+  const lease = await leases
+    .acquire(run.name, {
+      ttl: run.ttl,
+      wait: run.wait,
+      note: run.note,
+      signal: interrupt.signal,
+      onWaiting: reportOutage((why) =>
+        say("waiting", `still waiting; no node can grant ${run.name}: ${why}`),
+      ),
+    })
+    .catch(async (error: unknown) => {
+      for (const signal of FORWARDED) process.removeListener(signal, giveUp);
+      if (error instanceof LeaseholdError && error.code === "lease-held" && !isatty(2))
+        await stayForHolder(run.name);
+      throw error;
+    });
+  showLease(run.name, true);
   for (const signal of FORWARDED) process.removeListener(signal, giveUp);
   if (run.json) say("held", `${run.name} is held`, lease.token.toString());
   let isInterrupted = false;
@@ -197,15 +208,17 @@ export async function supervise(
     return job.follow(report);
   };
   let hasEnded = false;
+  const unitsLeftBy = watchLeftUnits(name);
   /** A follower's run may be a stranger's, so only a signal or the lease's end cuts it short. */
   const awaitFollowers = async (wasWaiting = false): Promise<void> => {
     if (stoppedBy !== null || (units.size === 0 && !linger)) return killLeftovers();
-    const { all, followers, stuck } = await unitsLeftBy([...units.values()], name);
+    const { all, followers, stuck, overdue } = await unitsLeftBy([...units.values()], performance.now());
     for (const unit of stuck) warn(`${unit} waits for this job, which would wait for it, so it is cancelled`);
+    for (const unit of overdue) warn(describeOverdue(unit));
     if (hasEnded || isFinishing) return;
     if (followers.length > 0 && !wasWaiting)
       say("waiting", `${name} stays held for ${followers.join(", ")}, which may follow a unit of the job`);
-    if (linger || followers.length > 0 || wasWaiting || stuck.length > 0) {
+    if (linger || followers.length > 0 || wasWaiting || stuck.length + overdue.length > 0) {
       grace = setTimeout(awaitFollowers, GRACE_MS, followers.length > 0);
       return;
     }

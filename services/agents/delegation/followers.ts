@@ -3,28 +3,7 @@
  * (G13). systemd does not say who has started a run, and a second call or reset-failed erases a failure. So the
  * followers are read from the units' settings alone, and each run that has begun since the call counts.
  */
-import { createHash } from "node:crypto";
-import { readdirSync, writeFileSync } from "node:fs";
-
-/** It fits the 15 characters of a thread's name. */
-export const markOf = (lease: string): string =>
-  `lh:${createHash("sha256").update(lease).digest("base64url").slice(0, 12)}`;
-
-/**
- * Shows the job that holds this lease that this process asks for it. A command line would not: its words may be those
- * of another lease's command. Every user can read a thread's name, and `ps` shows only that of the first thread.
- */
-export function markAsTaker(lease: string): void {
-  const mark = markOf(lease);
-  try {
-    const thread = readdirSync("/proc/self/task").find((id) => id !== String(process.pid));
-    writeFileSync(`/proc/self/task/${thread}/comm`, mark);
-  } catch (error) {
-    // ReadOnlyPaths=/ covers /proc too. The title names the first thread.
-    if ((error as NodeJS.ErrnoException).code !== "ENOENT")
-      process.title = `${mark} leasehold lease ${lease}`;
-  }
-}
+import { PERL_MARKS } from "./leasemarks.ts";
 
 /** The guard sees a call a little after it was made. */
 const SLACK_MICROS = 1_000_000;
@@ -40,16 +19,10 @@ sub named_after {
   my ($name, $state) = ($unit =~ s/\.\w+$//r, $last_state{"$manager $unit"} || {});
   return grep { !/\@\Q$name\E\./ } split(' ', "$state->{OnSuccess} $state->{OnFailure}");
 }
-sub marks_of { return map { get($_) =~ /^(lh:\S+)$/ } map { glob("/proc/$_/task/*/comm") } @_ }
-my (%is_held, $has_taker);
-# Such a follower waits for the job's end, so the job must not wait for it. A job inside another holds that lease too.
-sub awaits_lease {
-  my @marks = marks_of(processes_of_units(@_)) or return 0;
-  for (my $pid = %is_held ? 0 : $$; $pid > 1; ($pid) = get("/proc/$pid/stat") =~ /.*\) \S (\d+)/s) {
-    $is_held{$_} = 1 for $ENV{LEASE_MARK}, marks_of($pid);
-  }
-  return scalar(grep { $is_held{$_} } @marks);
-}
+${PERL_MARKS}
+my $has_taker;
+# Such a follower waits for the job's end, so the job must not wait for it.
+sub awaits_lease { return scalar(grep { substr($_, 2) eq $ENV{LEASE_MARK} } marks_of(processes_of_units(@_))) }
 sub note_follower {
   my ($key, $since, $is_server) = @_;
   $followers{$key} = [$since, $is_server] if !$followers{$key} || $since < $followers{$key}[0];

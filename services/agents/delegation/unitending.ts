@@ -2,7 +2,8 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { PERL_CGROUPS, SYSTEM_CALLS } from "../perl.ts";
-import { markOf, PERL_FOLLOWERS } from "./followers.ts";
+import { PERL_FOLLOWERS } from "./followers.ts";
+import { markOf } from "./leasemarks.ts";
 
 const LAST_RESORT_MS = 30_000;
 const CLIENT = /^(systemctl|systemd-run|run0|docker|nerdctl|podman)/;
@@ -310,12 +311,25 @@ do {
 } while ($is_left);`);
 
 /** Each of `reports` is as the guard has given it. `lease` is the name of a job's lease, and empty for a member. */
-function withUnits(reports: readonly string[], script: string, lease: string): Promise<{ stdout: string }> {
+function withUnits(
+  reports: readonly string[],
+  script: string,
+  lease: string,
+  variables = {},
+): Promise<{ stdout: string }> {
   const options = {
-    env: { PATH: "/usr/bin:/bin", LEASE_MARK: lease && markOf(lease) },
+    env: { PATH: "/usr/bin:/bin", LEASE_MARK: lease && markOf(lease), ...variables },
     timeout: LAST_RESORT_MS,
   };
   return promisify(execFile)("perl", ["-e", script, "--", ...reports], options);
+}
+
+/** Returns what `code` prints, or nothing if it fails. It can use all of `PERL_ENDING`. */
+export function runOnUnits(reports: readonly string[], code: string, lease: string, variables = {}) {
+  return withUnits(reports, scriptWith(code), lease, variables).then(
+    ({ stdout }) => stdout,
+    () => "",
+  );
 }
 
 /**
@@ -342,42 +356,13 @@ print("behind $_$/") for servers_behind({ %at_work }, @to_stop);`;
  * servers whose start fails with them.
  */
 export async function stopUnits(reports: readonly string[], follow: (report: string) => boolean, lease = "") {
-  const { stdout } = await withUnits(reports, scriptWith(LIST_AT_WORK), lease).catch(() => ({ stdout: "" }));
+  const stdout = await runOnUnits(reports, LIST_AT_WORK, lease);
   const found = [...stdout.matchAll(/^(.*) (\d)$/gm)].map(([, report = "", mayStop]) =>
     follow(report) && mayStop === "1" ? report : [],
   );
   const stop = "order_all(['stop', '--no-block'], keys %of_systemd);";
-  await withUnits(found.flat(), scriptWith(stop), lease).catch(() => {});
+  await runOnUnits(found.flat(), stop, lease);
   return stdout.match(/(?<=^behind )\S+$/gm) ?? [];
-}
-
-/**
- * A job must not wait for a follower that may fail for ever. Nor must it wait for a unit that waits for the job: by
- * asking for the lease in a follower's call, or behind the job's own unit.
- */
-const LIST_LEFT = String.raw`
-my %all = units_at_work();
-my ($own) = get('/proc/self/cgroup') =~ m{^0::.*/([^/]+\.service)$}m;
-my %following = followers_at_work();
-for my $key (sort keys %all) {
-  my ($state, $manager, $unit) = ($all{$key} || {}, split(' ', $key));
-  my $is_stuck = $all{$key} && awaits_lease($state) || $state->{Job} && $state->{ActiveState} =~ /^(inactive|failed)$/
-    && grep({ $_ eq $own } busy_services($manager)) && grep { $_ eq $own } services_before($manager, $unit);
-  my $kind = $is_stuck ? 'stuck' : exists $following{$key} && !is_retry($state) ? 'follows' : 'left';
-  print("$kind $unit$/");
-  stop_all(\%all, $key) if $is_stuck;
-}`;
-
-/**
- * The units that are still at work for a job, and the followers among them that it can wait for. Those that are `stuck`
- * wait for the job, and are stopped.
- */
-export async function unitsLeftBy(reports: readonly string[], lease: string) {
-  const listing = reports.length === 0 ? null : withUnits(reports, scriptWith(LIST_LEFT), lease);
-  const stdout = (await listing?.catch(() => null))?.stdout ?? "";
-  const namesOf = (kinds: string): string[] =>
-    stdout.match(new RegExp(`(?<=^(?:${kinds}) )\\S+$`, "gm")) ?? [];
-  return { all: namesOf("follows|left"), followers: namesOf("follows"), stuck: namesOf("stuck") };
 }
 
 /** Kills them without a guard, and returns whether systemd has confirmed their end. */

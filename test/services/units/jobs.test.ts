@@ -574,23 +574,51 @@ test("G13: a follower that gives up asking for the lease is a part of the job ag
   assert.equal(await works(), false);
 });
 
-test("a job does not wait for a hardened follower that asks for the lease of an enclosing job", async (t) => {
+test("a job does not wait for a hardened follower that is refused the lease again and again", async (t) => {
   const task = "[Service]\nType=oneshot\nExecStart=";
-  await machine.write("/run/taker.mjs", TAKER);
+  const marks = `import * as marks from "${built}/services/agents/delegation/leasemarks.js";`;
+  await machine.write(
+    "/run/refused.mjs",
+    `${marks} marks.showLease("job", false); await marks.stayForHolder("job");`,
+  );
+  await machine.write("/run/holding.mjs", `${marks} marks.showLease("job", true);${SUPERVISING}`);
   await machine.write(
     "/etc/systemd/system/sealed.service",
-    `${task}${process.execPath} /run/taker.mjs outer\nReadOnlyPaths=/\nReadWritePaths=/run\n`,
+    `${task}sh -c 'while sleep 2; do ${process.execPath} /run/refused.mjs; done'\nReadOnlyPaths=/\n`,
   );
   await machine.write(
     "/etc/systemd/system/inner.service",
     `[Unit]\nOnSuccess=sealed.service\n${task}sleep 1\n`,
   );
-  const enclosed = `import { markAsTaker } from "${built}/services/agents/delegation/followers.js";
-markAsTaker("outer");${SUPERVISING}`;
-  await machine.write("/run/enclosed.mjs", enclosed);
   t.after(() => machine.run(["systemctl", "stop", "sealed"]));
-  await machine.run([process.execPath, "/run/enclosed.mjs", "sh", "-c", "systemctl start inner; sleep 1"]);
+  await machine.run([process.execPath, "/run/holding.mjs", "sh", "-c", "systemctl start inner; sleep 1"]);
   assert.equal((await machine.run(["systemctl", "show", "-PActiveState", "sealed"])).trim(), "activating");
+});
+
+test("a follower that waits too long for another lease is cancelled and named", async () => {
+  const task = "[Service]\nType=oneshot\nExecStart=";
+  await machine.write("/run/taker.mjs", TAKER);
+  await machine.write("/run/supervising.mjs", SUPERVISING);
+  await machine.write(
+    "/etc/systemd/system/circles.service",
+    `${task}${process.execPath} /run/taker.mjs outer\n`,
+  );
+  await machine.write(
+    "/etc/systemd/system/nested.service",
+    `[Unit]\nOnSuccess=circles.service\n${task}sleep 1\n`,
+  );
+  await machine.run([
+    process.execPath,
+    "/run/supervising.mjs",
+    "sh",
+    "-c",
+    "systemctl start nested; sleep 1",
+  ]);
+  assert.match(await machine.run(["cat", "/run/told"]), /circles\.service has waited 30 s for another lease/);
+  assert.notEqual(
+    (await machine.run(["systemctl", "show", "-PActiveState", "circles"])).trim(),
+    "activating",
+  );
 });
 
 test("G13: a follower with another lease, and an empty line in a command, ends with the job", async () => {
