@@ -5,7 +5,7 @@ import { switchesOn } from "../../consensus/ledger/fencepolicy.ts";
 import { findingOf, isDoubt } from "../../consensus/ledger/outlets.ts";
 import { nodeSpecOf } from "../../consensus/ledger/query.ts";
 import { reachOf, SHOTS_FROM } from "../../consensus/ledger/shots.ts";
-import type { Outlet } from "../../consensus/ledger/types.ts";
+import type { Ledger, Outlet } from "../../consensus/ledger/types.ts";
 import type { NodeParts } from "../parts.ts";
 import { describeOutlet, inspectHere, isHeard } from "./outlets.ts";
 
@@ -17,14 +17,42 @@ const PATIENCE_MS = 1000;
 const FIRST_TRIAL_MS = 30_000;
 const TRIAL_EVERY_MS = 30 * 60_000;
 
-export interface Readings {
-  /** How the last reading of each level has gone. After one that has hung, no shot waits for the next. */
-  readonly last: Map<string, { readonly took: Millis; readonly hasHung: boolean }>;
+/** Of one level. Each is read by itself, because the peer fires by the second just when the first hangs. */
+interface Reading {
+  isBusy: boolean;
+  holdsFire: boolean;
+  /** How the last one has gone. After one that has hung, no shot waits for the next. */
+  last: { readonly took: Millis; readonly hasHung: boolean } | null;
   /** In this split. A device that is always slow must not cost every turn. */
   hasCostTurn: boolean;
 }
 
-export const noReadings = (): Readings => ({ last: new Map(), hasCostTurn: false });
+/** By the level's description. */
+export type Readings = Map<string, Reading>;
+
+function readingOf(readings: Readings, level: readonly Outlet[]): Reading {
+  const key = level.map(describeOutlet).join();
+  if (!readings.has(key))
+    readings.set(key, { isBusy: false, holdsFire: false, last: null, hasCostTurn: false });
+  return readings.get(key)!;
+}
+
+/** Begins `work` for each level of this node that is not busy with an earlier one. */
+async function forEachLevel(
+  { replica, self }: NodeParts,
+  readings: Readings,
+  work: (level: readonly Outlet[]) => Promise<unknown>,
+): Promise<void> {
+  const begin = async (level: readonly Outlet[]): Promise<void> => {
+    const reading = readingOf(readings, level);
+    if (reading.isBusy) return;
+    reading.isBusy = true;
+    await work(level).finally(() => {
+      reading.isBusy = false;
+    });
+  };
+  await Promise.all(nodeSpecOf(replica.ledger, self)?.power?.map(begin) ?? []);
+}
 
 /** `turnAt`: when this node's next turn begins. */
 async function isOff(
@@ -34,57 +62,62 @@ async function isOff(
   turnAt: Millis,
 ): Promise<boolean> {
   const { replica, self, now } = parts;
-  const [key, began] = [level.map(describeOutlet).join(), now()];
-  const { took = 0, hasHung = false } = readings.last.get(key) ?? {};
+  const [reading, began] = [readingOf(readings, level), now()];
+  const holdFire = (holds: boolean): void => {
+    reading.holdsFire = holds;
+    replica.awaitsOwnReading = [...readings.values()].some(({ holdsFire }) => holdsFire);
+  };
+  const { took = 0, hasHung = false } = reading.last ?? {};
   const patience = Math.max(
     PATIENCE_MS,
     Math.min(2 * took, (LAST_SHARE * reachOf(replica.ledger, self)) / 2),
   );
-  let holdsFire = false;
-  const overdue = setTimeout(() => {
-    holdsFire = !hasHung && !readings.hasCostTurn;
-    replica.awaitsOwnReading = holdsFire;
-  }, patience).unref();
+  const overdue = setTimeout(() => holdFire(!hasHung && !reading.hasCostTurn), patience).unref();
   try {
     // This node's turn may come before `settle` is over, and the first "off" already forbids its shot.
     const read = await Promise.all(level.map((outlet) => inspectHere(parts, outlet, true)));
     const hasFailed = read.some(({ status }) => status === null);
     if (!read.some((each) => each.status === null && each.gaveWay))
-      readings.last.set(key, { took: now() - began, hasHung: hasFailed && now() - began > patience });
+      reading.last = { took: now() - began, hasHung: hasFailed && now() - began > patience };
     return read.every(({ status }) => status === "off");
   } finally {
     clearTimeout(overdue);
-    readings.hasCostTurn ||= holdsFire && now() >= turnAt;
-    replica.awaitsOwnReading = false;
+    reading.hasCostTurn ||= reading.holdsFire && now() >= turnAt;
+    holdFire(false);
   }
 }
 
-/** The level of this node that reads as off although it runs, or null. */
-async function findOwnLevelOff(parts: NodeParts, readings: Readings): Promise<readonly Outlet[] | null> {
-  const { replica, self, now } = parts;
-  const { ledger, arbitration } = replica;
-  if (ledger.level < SHOTS_FROM || arbitration.phase !== "apart" || arbitration.peer === null) return null;
-  const turn = replica.turnAgainst(arbitration.peer, now());
-  if (turn?.mine !== false || turn.at - now() > LAST_SHARE * reachOf(ledger, self)) return null;
-  // The peer knows only the ledger, and not what a routine query has found during this split.
-  const isTelling = (outlet: Outlet): boolean =>
-    !isDoubt(findingOf(ledger.outlets, ledger.document, self, outlet));
-  for (const level of nodeSpecOf(ledger, self)?.power?.filter((all) => all.every(isTelling)) ?? []) {
-    if (await isOff(parts, level, readings, turn.at)) return level;
-  }
-  return null;
-}
-
+/** Shortly before this node's turn, reads its levels, and gives up if one is off. */
 export async function checkOwnOutlets(
   parts: NodeParts,
   wait: (ms: Millis) => unknown = sleep,
-  readings = noReadings(),
+  readings: Readings = new Map(),
+): Promise<void> {
+  const { replica, self, now } = parts;
+  const { ledger, arbitration } = replica;
+  if (ledger.level < SHOTS_FROM || arbitration.phase !== "apart" || arbitration.peer === null) return;
+  const turn = replica.turnAgainst(arbitration.peer, now());
+  if (turn?.mine !== false || turn.at - now() > LAST_SHARE * reachOf(ledger, self)) return;
+  // The peer knows only the ledger, and not what a routine query has found during this split.
+  const isTelling = (outlet: Outlet): boolean =>
+    !isDoubt(findingOf(ledger.outlets, ledger.document, self, outlet));
+  const { document } = ledger;
+  await forEachLevel(parts, readings, async (level) => {
+    if (level.every(isTelling) && (await isOff(parts, level, readings, turn.at)))
+      await giveUp(parts, level, document, wait);
+  });
+}
+
+/** `document` is the one by which the outlets were read. */
+async function giveUp(
+  parts: NodeParts,
+  outlets: readonly Outlet[],
+  document: Ledger["document"],
+  wait: (ms: Millis) => unknown,
 ): Promise<void> {
   const { replica, fencing, self, log } = parts;
-  const { document } = replica.ledger;
-  const outlets = await findOwnLevelOff(parts, readings);
   // The split may have ended during the queries.
-  if (outlets === null || replica.arbitration.phase !== "apart") return;
+  if (replica.arbitration.phase !== "apart") return;
   const { peer } = replica.arbitration;
   replica.readsAsOff();
   log.warn(
@@ -104,25 +137,20 @@ export async function checkOwnOutlets(
 /** Returns what to call each second. In contact, it learns whether a split's reading would be worth waiting for. */
 export function watchOwnOutlets(parts: NodeParts): () => void {
   const { replica, self, now, log } = parts;
-  const readings = noReadings();
-  let [isBusy, triedAt] = [false, now()];
+  const readings: Readings = new Map();
+  let triedAt = now();
   const look = async (): Promise<void> => {
     const { phase, peer } = replica.arbitration;
     if (phase !== "together" || peer === null) return checkOwnOutlets(parts, sleep, readings);
-    readings.hasCostTurn = false;
-    const pause = (readings.last.size === 0 ? 0 : TRIAL_EVERY_MS) + FIRST_TRIAL_MS * (self < peer ? 1 : 1.5);
+    for (const reading of readings.values()) reading.hasCostTurn = false;
+    const hasTried = [...readings.values()].some(({ last }) => last !== null);
+    const pause = (hasTried ? TRIAL_EVERY_MS : 0) + FIRST_TRIAL_MS * (self < peer ? 1 : 1.5);
     if (replica.ledger.level < SHOTS_FROM || now() < triedAt + pause) return;
     triedAt = now();
-    for (const level of nodeSpecOf(replica.ledger, self)?.power ?? [])
-      await isOff(parts, level, readings, Infinity);
+    await forEachLevel(parts, readings, (level) => isOff(parts, level, readings, Infinity));
   };
-  return () => {
-    if (isBusy) return;
-    isBusy = true;
-    look()
-      .catch((error: Error) => log.warn(`this node's own outlets could not be read: ${error.message}`))
-      .finally(() => {
-        isBusy = false;
-      });
-  };
+  return () =>
+    void look().catch((error: Error) =>
+      log.warn(`this node's own outlets could not be read: ${error.message}`),
+    );
 }

@@ -5,6 +5,7 @@ import { appendFileSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { renderHistory } from "../../cli/fence.ts";
 import { logIndex } from "../../consensus/core/types.ts";
 import { proofsOf } from "../../consensus/ledger/outlets.ts";
@@ -19,7 +20,7 @@ import {
   watchAftermath,
 } from "../../daemon/fence/aftermath.ts";
 import { readJournal, unjudgedTargets } from "../../daemon/fence/journal.ts";
-import { checkOwnOutlets, noReadings } from "../../daemon/fence/ownoutlets.ts";
+import { checkOwnOutlets, type Readings } from "../../daemon/fence/ownoutlets.ts";
 import { restoreSupplies } from "../../daemon/fence/supplies.ts";
 import { endPassesAfterFall, noteFatalShots, outliveEarlierOrders } from "../../daemon/fence/unfinished.ts";
 import type { NodeParts } from "../../daemon/parts.ts";
@@ -469,11 +470,35 @@ test("R8: a shot waits for an overdue reading of the own outlet, but not in each
   const told: boolean[] = [];
   Object.defineProperty(replica, "awaitsOwnReading", { set: (isOverdue) => told.push(isOverdue) });
   await pdu.behave({ type: "dead" });
-  const readings = noReadings();
+  const readings: Readings = new Map();
+  const changed = (change: object): Readings =>
+    new Map([...readings].map(([key, reading]) => [key, { ...reading, ...change }]));
   await checkOwnOutlets(parts, () => {}, readings);
   assert.deepEqual(told.splice(0), [true, false]);
-  await checkOwnOutlets(parts, () => {}, { ...readings, hasCostTurn: false });
+  await checkOwnOutlets(parts, () => {}, changed({ hasCostTurn: false }));
   assert.ok(!told.includes(true), "after a reading that has hung");
-  await checkOwnOutlets(parts, () => {}, { ...readings, last: new Map() });
+  await checkOwnOutlets(parts, () => {}, changed({ last: null }));
   assert.ok(!told.includes(true), "after one that has cost a turn");
+});
+
+test("R8: a level that hangs does not keep a node from reading its next one, again and again", async (t) => {
+  const [{ state, ledger, boot }, other] = [await rack(t), await rack(t)];
+  await other.pdu.behave({ type: "dead" });
+  const silent = { ...other.ledger.document!.devices![0]!, name: "silent", timeout: 4000 };
+  ledger.level = 4;
+  Object.assign(ledger.document!, { devices: [silent, ...ledger.document!.devices!] });
+  Object.assign(ledger.document!.nodes[0]!, { power: [[{ ...outlet, device: "silent" }], [outlet]] });
+  const [parts, events] = [{ ...boot(), self: alpha }, [] as string[]];
+  Object.assign(parts.replica, {
+    arbitration: { phase: "apart", peer: beta },
+    turnAgainst: () => ({ mine: false, at: parts.now() }),
+    readsAsOff: () => events.push("gave up"),
+  });
+  const readings: Readings = new Map();
+  const first = checkOwnOutlets(parts, () => {}, readings).then(() => events.push("timed out"));
+  while (![...readings.values()].some(({ last }) => last !== null)) await sleep(10);
+  state.isOn = false;
+  await checkOwnOutlets(parts, () => {}, readings);
+  await first;
+  assert.deepEqual(events, ["gave up", "timed out"]);
 });
