@@ -8,7 +8,7 @@ import { PERL_PAUSES } from "../../services/agents/perl.ts";
  */
 export const PERL_SCOUT = String.raw`
 ${PERL_PAUSES}
-my ($scout, $sent_at, $news, $unread, %scouted_at, %left_by_client, %is_paused, $has_answer);
+my ($scout, $sent_at, $took, $news, $unread, %scouted_at, %left_by_client, %is_paused, $has_answer);
 sub is_scout { return $_[0] == $scout }
 # A task's own call is followed like the job's, because its unit may be tried again after that task.
 sub tell_calls {
@@ -47,7 +47,9 @@ sub tell_tasks {
   syswrite($to_guard, "-\n") if !%found && !$had_calls && !$has_taker;
 }
 sub hear_scout {
-  while ($scout && is_readable($news, 0)) { $scout = 0 if !sysread($news, $unread, 65536, length $unread) }
+  while ($scout && is_readable($news, 0)) {
+    ($scout, $took) = (0, monotonic_micros() / 1000 - $sent_at) if !sysread($news, $unread, 65536, length $unread);
+  }
   while ($unread =~ s/^(.*)\n//) {
     my ($key, @tasks) = split(/\t/, $1);
     if ($key =~ s/^>//) { $is_traced{$key} = 1; next }
@@ -83,14 +85,15 @@ sub send_scout {
     $of_systemd{$_} && ($now - $last > 10000 || $now - $last > 200 + $last - $since{$_});
   } keys %since;
   return if $scout;
+  my $pause = 1000 + rest_after($took);
   # Without its client, an entry is followed until nothing is at work for it.
   my @left = grep { !$since{$_} && $of_systemd{$_}[0] != ${DOOMED} } keys %of_systemd;
-  push(@due, grep { $left_by_client{$_} != $of_systemd{$_} || $now - $scouted_at{$_} > 1000 } @left);
+  push(@due, grep { $left_by_client{$_} != $of_systemd{$_} || $now - $scouted_at{$_} > $pause } @left);
   push(@due, grep { $of_systemd{$_}[0] == ${DOOMED} && !$is_traced{$_} && $now - $scouted_at{$_} > 1000 }
     keys %of_systemd);
   %left_by_client = map { $_ => $of_systemd{$_} } @left;
   my $may_be_followed = !%of_systemd || grep { run_of(split) ne '-' } keys %followers;
-  return if !@due && !(%followers && $may_be_followed && $now > $sent_at + 1000);
+  return if !@due && !(%followers && $may_be_followed && $now > $sent_at + $pause);
   $sent_at = $now;
   pipe($news, my $to_guard) or return;
   $scouted_at{$_} = $now for @due;

@@ -12,10 +12,14 @@ const RUNNERS_VALUE =
 const OTHER_VALUE =
   /^(-[gD]|--(setenv|host|machine|capsule|job-mode|background|group|chdir|on-\w+(-\w+)?(?<!change)))$/;
 
+const LONGEST_REST_MS = 5000;
+
 /** For the guard. */
 export const PERL_UNITS = String.raw`
 ${PERL_ENDING}
 sub has_units { return keys(%of_systemd) + keys(%followers) }
+# systemd starts nothing while questions are pending. The slower it answers, the more rarely each guard asks.
+sub rest_after { return 4 * $_[0] < ${LONGEST_REST_MS} ? 4 * $_[0] : ${LONGEST_REST_MS} }
 # The guard must not wait for systemd, so a child stands for the units among the job's processes.
 my $has_stand_in;
 sub start_stand_in {
@@ -26,7 +30,13 @@ sub start_stand_in {
   setpgrp($pid, $pid);
   return 1 if $pid;
   close($_[0]);
-  select(undef, undef, undef, 0.2) while units_at_work();
+  while (my %found = units_at_work()) {
+    my ($took, @states) = (monotonic_micros() - $asked_at, grep { $_ && command_of($_) } values %found);
+    my ($from, $least) = (now(), rest_after($took / 1000));
+    # While one of their commands runs, the job is not over.
+    do { select(undef, undef, undef, 0.2) } while (now() < $from + $least
+      || now() < $from + ${LONGEST_REST_MS} && grep { -e '/proc/' . command_of($_) && !awaits_lease($_) } @states);
+  }
   exit 0;
 }
 sub adopt_unit { follow_unit(@_); $has_stand_in = 0 }

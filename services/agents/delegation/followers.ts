@@ -27,17 +27,13 @@ sub note_follower {
   my ($key, $since, $is_server) = @_;
   $followers{$key} = [$since, $is_server] if !$followers{$key} || $since < $followers{$key}[0];
 }
-# What nearly every service needs is the machine's, and a question about all of it is slow.
-my %basics_of;
 # Returns whether systemd has answered.
 sub trace_followers {
   my ($manager, $since, @called) = @_;
   my (%is_seen, %is_named, $is_booting);
   my $with_needs = sub {
     my @given = states_of($manager, @_) or return;
-    my $kinds = 'service|target|mount';
-    my $is_basic = $basics_of{$manager} //= { map { $_ => 1 } needs_of($manager, $kinds, 'sysinit.target') };
-    my @needs = grep { !$is_basic->{$_} && !$is_seen{$_}++ } needs_of($manager, $kinds, @_);
+    my @needs = grep { /\.(service|target|mount)$/ && !$is_seen{$_}++ } needs_of($manager, @_);
     # What was up before the call is not started, and does not end with the job.
     my $is_old = sub { $_->{ActiveState} eq 'active' && $_->{ActiveEnterTimestampMonotonic} < $since };
     return (@given, grep { !$is_old->() } @needs ? states_of($manager, @needs) : ());

@@ -58,10 +58,28 @@ sub states_of {
   return @states;
 }
 sub is_over { return $_[0]{ActiveState} =~ /^(inactive|failed)$/ && !$_[0]{Job} }
+# What nearly every service needs is the machine's, and a question about all of it keeps systemd busy.
+my @BASICS = qw(sysinit.target system.slice -.slice -.mount);
+# What the start of these units pulls in, unless it does so only through the basics.
 sub needs_of {
-  my ($manager, $kinds, @units, %is_seen) = @_;
-  my $tree = ask_systemd($manager, qw(list-dependencies --all --plain --full --), @units);
-  return grep { !$is_seen{$_}++ } $tree =~ / (\S+\.(?:$kinds))$/mg;
+  my ($manager, @level) = @_;
+  my ($names, @found) = '-PRequires,Requisite,Wants,ConsistsOf,BindsTo,Upholds';
+  my %is_seen = map { $_ => 1 } @BASICS, @level;
+  while (@level) {
+    my @named = split(' ', ask_systemd($manager, 'show', $names, '--', @level));
+    push(@found, @level = grep { /\.[a-z]+$/ && !$is_seen{$_}++ } @named);
+  }
+  return @found;
+}
+# Of these states, those that the unit's start pulls in.
+sub needed_by {
+  my ($manager, $unit, @all) = @_;
+  my %is_needed = map { $_ => 1 } @all ? needs_of($manager, $unit) : ();
+  if (grep { !$is_needed{$_->{Id}} && join('', @$_{split(/,/, $PULLED_BY)}) } @all) {
+    my $tree = ask_systemd($manager, qw(list-dependencies --all --plain --full --), $unit);
+    $is_needed{$_} = 1 for $tree =~ / (\S+\.service)$/mg;
+  }
+  return grep { $is_needed{$_->{Id}} } @all;
 }
 my %above;
 sub boot_starts {
@@ -110,9 +128,10 @@ sub entry_of {
 # A start also waits for the tasks that it has brought up.
 sub tasks_before {
   my ($manager, $unit, $job) = @_;
-  my %is_starting = map { $_ => 1 } ask_systemd($manager, 'list-jobs', '--full') =~ /(\S+\.service) +(?:re)?start /g;
-  my @needed = grep { $_ ne $unit && delete $is_starting{$_} } needs_of($manager, 'service', $unit) or return;
-  return grep { is_at_work($_) && !is_machines($manager, $_, $job) } states_of($manager, @needed);
+  my @starting = grep { $_ ne $unit } ask_systemd($manager, 'list-jobs', '--full') =~ /(\S+\.service) +(?:re)?start /g
+    or return;
+  my @tasks = needed_by($manager, $unit, grep { is_at_work($_) } states_of($manager, @starting));
+  return grep { !is_machines($manager, $_, $job) } @tasks;
 }
 # The start has stopped waiting for a task that has failed, and systemd runs that again.
 sub retries_behind {
@@ -121,8 +140,7 @@ sub retries_behind {
   my @others = grep { $_ ne $unit } $starting =~ /^\s*(\S+\.service) /mg or return;
   my @retries = grep { is_retry($_) && is_at_work($_) && $_->{StateChangeTimestampMonotonic} > $since }
     states_of($manager, @others) or return;
-  my %is_needed = map { $_ => 1 } needs_of($manager, 'service', $unit);
-  @retries = grep { $is_needed{$_->{Id}} } @retries;
+  @retries = needed_by($manager, $unit, @retries);
   $_->{is_server} = is_server($manager, $_) for @retries;
   my $is_own = sub { $was_awaited{"$manager $_->{Id}"} || " $_->{PartOf} " =~ / \Q$unit\E / };
   return grep { $is_own->() || !is_machines($manager, $_, 9e15) } @retries;

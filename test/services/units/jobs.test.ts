@@ -658,3 +658,24 @@ test("a stranger's task that the guard has paused goes on, also under runuser", 
   await endJob("CONT");
   assert.doesNotMatch(await machine.run(["ps", "-C", "runuser,sleep", "-o", "state="]), /T/);
 });
+
+test("the search for a job's followers does not have systemd list all that the boot needs", async (t) => {
+  const task = "[Service]\nType=oneshot\nExecStart=";
+  await machine.write(
+    "/etc/systemd/system/lean.service",
+    `[Unit]\nOnSuccess=leaner.service\n${task}${WORK}\n`,
+  );
+  await machine.write("/etc/systemd/system/leaner.service", `${task}true\n`);
+  t.after(() => machine.run(["systemctl", "stop", "lean"]));
+  await machine.run(["systemctl", "start", "--no-block", "lean"]);
+  const spying =
+    'my $ask = \\&ask_by; *ask_by = sub { print("@_$/"); &$ask }; units_at_work(); print(keys %followers);';
+  await machine.write(
+    "/run/spying.mjs",
+    `import { runOnUnits } from "${built}/services/agents/delegation/unitending.js";
+console.log(await runOnUnits(["--system lean.service 0 - 1"], process.argv[2], "job"));`,
+  );
+  const asked = await machine.run([process.execPath, "/run/spying.mjs", spying]);
+  assert.match(asked, /^--system leaner\.service$/m);
+  assert.doesNotMatch(asked, /list-dependencies|sysinit/);
+});
