@@ -1,11 +1,12 @@
 /** In a split, a node reads its own outlets before its turn: the peer may have switched them off (R8). */
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Millis } from "../../consensus/core/types.ts";
+import type { Millis, NodeId } from "../../consensus/core/types.ts";
 import { switchesOn } from "../../consensus/ledger/fencepolicy.ts";
-import { findingOf, isDoubt } from "../../consensus/ledger/outlets.ts";
+import { findingOf } from "../../consensus/ledger/outlets.ts";
 import { nodeSpecOf } from "../../consensus/ledger/query.ts";
 import { reachOf, SHOTS_FROM } from "../../consensus/ledger/shots.ts";
 import type { Ledger, Outlet } from "../../consensus/ledger/types.ts";
+import { nameOfAgent } from "../../fencing/devices/agent.ts";
 import type { NodeParts } from "../parts.ts";
 import { describeOutlet, inspectHere, isHeard } from "./outlets.ts";
 
@@ -87,6 +88,23 @@ async function isOff(
   }
 }
 
+/**
+ * The outlets by which the peer's shot at this level would show. It also fires where it can get no proof. It knows
+ * only the ledger, and not what a routine query has found during this split.
+ */
+function tellingOf({ outlets, document }: Ledger, self: NodeId, level: readonly Outlet[]): Outlet[] {
+  const found = level.map((outlet) => findingOf(outlets, document, self, outlet));
+  const isSbd = ({ device }: Outlet): boolean =>
+    document!.devices!.some(
+      (spec) =>
+        spec.name === device && spec.type === "agent" && nameOfAgent(spec.agent ?? "") === "fence_sbd",
+    );
+  // Without its `sbd`, a node rightly outlives the message in its slot.
+  if (level.some((outlet, i) => found[i] === "wrong" || (found[i] === "unheeded" && isSbd(outlet))))
+    return [];
+  return level.filter((_, i) => found[i] !== "off");
+}
+
 /** Shortly before this node's turn, reads its levels, and gives up if one is off. */
 export async function checkOwnOutlets(
   parts: NodeParts,
@@ -98,13 +116,11 @@ export async function checkOwnOutlets(
   if (ledger.level < SHOTS_FROM || arbitration.phase !== "apart" || arbitration.peer === null) return;
   const turn = replica.turnAgainst(arbitration.peer, now());
   if (turn?.mine !== false || turn.at - now() > LAST_SHARE * reachOf(ledger, self)) return;
-  // The peer knows only the ledger, and not what a routine query has found during this split.
-  const isTelling = (outlet: Outlet): boolean =>
-    !isDoubt(findingOf(ledger.outlets, ledger.document, self, outlet));
   const { document } = ledger;
   await forEachLevel(parts, readings, async (level) => {
-    if (level.every(isTelling) && (await isOff(parts, level, readings, turn.at)))
-      await giveUp(parts, level, document, wait);
+    const outlets = tellingOf(ledger, self, level);
+    if (outlets.length > 0 && (await isOff(parts, level, readings, turn.at)))
+      await giveUp(parts, outlets, document, wait);
   });
 }
 

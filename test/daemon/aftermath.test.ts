@@ -8,7 +8,7 @@ import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { renderHistory } from "../../cli/fence.ts";
 import { logIndex } from "../../consensus/core/types.ts";
-import { proofsOf } from "../../consensus/ledger/outlets.ts";
+import { proofsOf, recordOf, WHOLE_DEVICE } from "../../consensus/ledger/outlets.ts";
 import type { Ledger, StopRecord } from "../../consensus/ledger/types.ts";
 import {
   finishEarlierShots,
@@ -501,4 +501,30 @@ test("R8: a level that hangs does not keep a node from reading its next one, aga
   await checkOwnOutlets(parts, () => {}, readings);
   await first;
   assert.deepEqual(events, ["gave up", "timed out"]);
+});
+
+test("R8: a node reads each own level that its peer fires at, also one that gives no proof", async (t) => {
+  const [{ state, ledger, boot }, dead] = [await rack(t), await rack(t)];
+  const second = { ...outlet, device: "second" };
+  const [pdu, other] = [ledger, dead.ledger].map(({ document }) => document!.devices![0]!);
+  ledger.level = 4;
+  Object.assign(ledger.document!, { devices: [pdu, { ...other, name: "second" }] });
+  Object.assign(ledger.document!.nodes[0]!, { power: [[outlet, second]] });
+  const after = async (doubted: typeof outlet, finding: "off" | "wrong" | "unheeded") => {
+    const [parts, readsAsOff] = [{ ...boot(), self: alpha }, t.mock.fn()];
+    const turnAgainst = () => ({ mine: false, at: parts.now() });
+    Object.assign(parts.replica, { arbitration: { phase: "apart", peer: beta }, turnAgainst, readsAsOff });
+    ledger.outlets = [recordOf(ledger.document, alpha, doubted, finding)];
+    state.isOn = dead.state.isOn = false;
+    await checkOwnOutlets(parts, () => {});
+    return readsAsOff.mock.callCount();
+  };
+  assert.equal(await after(second, "wrong"), 0);
+  assert.equal(await after(second, "off"), 1);
+  assert.deepEqual(
+    [state.isOn, dead.state.isOn],
+    [true, false],
+    "only an operator switches the dead supply on",
+  );
+  assert.equal(await after({ ...outlet, outlet: WHOLE_DEVICE }, "unheeded"), 1);
 });
