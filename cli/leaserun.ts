@@ -18,7 +18,7 @@ import {
 } from "./job/container.ts";
 import { ignoresHangup } from "./job/inherited.ts";
 import { startJob } from "./job/job.ts";
-import { describeOverdue, watchLeftUnits } from "./job/leftunits.ts";
+import { unitsLeftBy } from "./job/leftunits.ts";
 import { securePodman } from "./job/podman.ts";
 import { stopOfUnit } from "./job/scope.ts";
 import { ABSENCE_MS, lookAtLease } from "./leasewatch.ts";
@@ -208,17 +208,15 @@ export async function supervise(
     return job.follow(report);
   };
   let hasEnded = false;
-  const unitsLeftBy = watchLeftUnits(name);
   /** A follower's run may be a stranger's, so only a signal or the lease's end cuts it short. */
   const awaitFollowers = async (wasWaiting = false): Promise<void> => {
     if (stoppedBy !== null || (units.size === 0 && !linger)) return killLeftovers();
-    const { all, followers, stuck, overdue } = await unitsLeftBy([...units.values()], performance.now());
+    const { all, followers, stuck } = await unitsLeftBy([...units.values()], name);
     for (const unit of stuck) warn(`${unit} waits for this job, which would wait for it, so it is cancelled`);
-    for (const unit of overdue) warn(describeOverdue(unit));
     if (hasEnded || isFinishing) return;
     if (followers.length > 0 && !wasWaiting)
       say("waiting", `${name} stays held for ${followers.join(", ")}, which may follow a unit of the job`);
-    if (linger || followers.length > 0 || wasWaiting || stuck.length + overdue.length > 0) {
+    if (linger || followers.length > 0 || wasWaiting || stuck.length > 0) {
       grace = setTimeout(awaitFollowers, GRACE_MS, followers.length > 0);
       return;
     }

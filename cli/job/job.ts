@@ -6,6 +6,7 @@
  *   to the guard      run WORDS         in hex: the number of variables, the variables, and the command
  *                     until TIME        the answer to `now`
  *                     unit WORDS        a unit that the job's start has brought up
+ *                     sentinel PID      kill this process when nothing of the job is left
  *                     finish            kill the job, and go on asking while systemd ends its part
  *   from the guard    now TIME          its clock, in milliseconds
  *                     started PID [LIMIT SLACK]
@@ -37,7 +38,8 @@ import { cgroupMount, emptyCgroup, removeCgroup } from "../../services/agents/cg
 import { commandAsTyped, ignoresHangup, inheritedDescriptors, variablesWith } from "./inherited.ts";
 import { endUnguarded, type Tag } from "./lastresort.ts";
 import { LINUX_GUARD } from "./linuxguard.ts";
-import { Deadline, outlastUnit } from "./scope.ts";
+import { Deadline, outlastUnit, type Sentinel } from "./scope.ts";
+import { postUnitSentinel } from "./unitsentinel.ts";
 
 export interface JobRequest {
   readonly command: readonly string[];
@@ -171,6 +173,7 @@ async function attend(
   {
     command,
     variables,
+    ofGuard = {},
     timeLeft,
     onLeftovers,
     onSurvivors,
@@ -208,11 +211,22 @@ async function attend(
   let pid = 0;
   let tag: Tag | undefined;
   const deadline: Deadline = new Deadline().on("later", () => order(`until ${deadline.at}`));
+  let confined: string | undefined;
+  let sentinel: Sentinel | undefined;
+  const tellSentinel = (line: string): void => {
+    if (sentinel === undefined && confined !== undefined && process.getuid?.() !== 0) {
+      sentinel = postUnitSentinel(confined, ofGuard, deadline, onConfined);
+      if (sentinel.pid !== undefined) order(`sentinel ${sentinel.pid}`);
+    }
+    sentinel?.tell(line);
+  };
   const hear = (line: string): void => {
     const [type, ...rest] = line.split(" ");
     outcome.hasAnswered = true;
     if (type === "now") deadline.extend(Math.floor(Number(rest[0]) + timeLeft()));
     if (type === "confined") void outlastUnit(rest[0]!, () => tag?.limit, deadline, onConfined);
+    if (type === "confined") confined = rest[0];
+    if (/^(unit|over) --user /.test(line)) tellSentinel(line);
     if (type === "throttled") onThrottled?.();
     if (type === "container") onContainer?.(rest[0]!, rest[1]!);
     if (type === "podman") onPodman?.(rest[0]!, rest[1]!, rest[2] === "1");
@@ -234,6 +248,7 @@ async function attend(
     }
     if (type === "ended") {
       outcome.end = { code: Number(rest[0]), atDeadline: rest[1] === "1" };
+      sentinel?.dismiss();
       kill();
     }
   };

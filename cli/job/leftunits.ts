@@ -1,64 +1,69 @@
 /** The units that are still at work after a job's command, and whether the job can wait for them (G13). */
 import { runOnUnits } from "../../services/agents/delegation/unitending.ts";
+import { PERL_CALLERS } from "./units.ts";
 
-/** The holder of that lease may be waiting for this job, on any machine and through any units. */
-const PATIENCE_MS = 30_000;
+/** As the time of a call, in microseconds since the boot. */
+const ANY_RUN = 2_000_000;
 
-export const describeOverdue = (unit: string): string =>
-  `${unit} has waited ${PATIENCE_MS / 1000} s for another lease, whose holder may wait for this job, so it is ` +
-  "cancelled; to run it apart from the job, name it like OnSuccess=next@%n.service";
+/** Whether a unit asks for the lease of another job that waits for this one, through any number of units. */
+const PERL_CIRCLES = String.raw`
+my $leasehold = getppid();
+sub user_of { return $> }
+sub birth_of { return 0 }
+sub now { return 0 }
+${PERL_CALLERS}
+sub family_of { return map { ($_, family_of(map { split(' ', get($_)) } glob("/proc/$_/task/*/children"))) } @_ }
+sub awaits_this_job {
+  my (@level, %is_seen) = family_of(@_);
+  while (@level = grep { !$is_seen{$_}++ } @level) {
+    return 1 if $is_seen{$leasehold};
+    %of_systemd = ();
+    for my $pid (@level) {
+      look_at_caller($pid, "$1", 1) if get("/proc/$pid/comm") =~ /^(systemctl|systemd-run|run0)$/;
+      # After its command, a job has only the stand-in that is named after one of its units.
+      my ($unit) = get("/proc/$pid/cmdline") =~ /^\+?([^\s\0\/]+\.(?:service|target))[\0 ]*$/ or next;
+      follow_unit($> ? '--user' : '--system', $unit, 0, '-', ${ANY_RUN});
+    }
+    my %found = units_at_work();
+    @level = processes_of_units(grep { $_ } values %found);
+  }
+  return 0;
+}
+sub closes_circle {
+  my %is_asked = map { s/^w/h/r => 1 } grep { /^w/ } marks_of(processes_of_units(@_)) or return 0;
+  my @holders = grep { grep { $is_asked{$_} } marks_of($_) } map { m{(\d+)$} } glob('/proc/[0-9]*') or return 0;
+  # The search fills the tables with the other job's units.
+  my $searcher = fork() // return 0;
+  if (!$searcher) { forget_followers(); exit(awaits_this_job(@holders) ? 0 : 1) }
+  return waitpid($searcher, 0) > 0 && $? == 0;
+}`;
 
 /**
  * A job must not wait for a follower that may fail for ever. Nor must it wait for a unit that waits for the job: by
- * asking for the lease in a follower's call, or behind the job's own unit.
+ * asking for the lease in a follower's call, behind the job's own unit, or through another job.
  */
 const LIST_LEFT = String.raw`
+${PERL_CIRCLES}
 my %all = units_at_work();
 my ($own) = get('/proc/self/cgroup') =~ m{^0::.*/([^/]+\.service)$}m;
 my %following = followers_at_work();
 for my $key (sort keys %all) {
   my ($state, $manager, $unit) = ($all{$key} || {}, split(' ', $key));
-  my @marks = map { "$_ $unit" } $all{$key} ? marks_of(processes_of_units($state)) : ();
-  my $is_stuck = $all{$key} && awaits_lease($state) || $state->{Job} && $state->{ActiveState} =~ /^(inactive|failed)$/
+  my $is_stuck = $all{$key} && (awaits_lease($state) || closes_circle($state))
+    || $state->{Job} && $state->{ActiveState} =~ /^(inactive|failed)$/
     && grep({ $_ eq $own } busy_services($manager)) && grep { $_ eq $own } services_before($manager, $unit);
-  my $is_overdue = grep { index(" $ENV{OVERDUE} ", " $_ ") >= 0 } @marks;
-  my $is_follower = exists $following{$key} && !is_retry($state);
-  print($is_stuck ? 'stuck' : $is_overdue ? 'overdue' : $is_follower ? 'follows' : 'left', " $unit$/");
-  print("mark $_$/") for @marks;
-  stop_all(\%all, $key) if $is_stuck || $is_overdue;
+  my $kind = $is_stuck ? 'stuck' : exists $following{$key} && !is_retry($state) ? 'follows' : 'left';
+  print("$kind $unit$/");
+  stop_all(\%all, $key) if $is_stuck;
 }`;
 
-export interface LeftUnits {
-  readonly all: readonly string[];
-  /** Those that the job waits for. */
-  readonly followers: readonly string[];
-  /** These wait for the job, and are stopped. */
-  readonly stuck: readonly string[];
-  /** These have waited too long for another lease, and are stopped. */
-  readonly overdue: readonly string[];
-}
-
-/** Returns the function for each look. Its `reports` are as the guard has given them. */
-export function watchLeftUnits(
-  lease: string,
-): (reports: readonly string[], now: number) => Promise<LeftUnits> {
-  /** By "w:MARK UNIT". A look may fall between two tries, so only the lease's grant ends a wait. */
-  const waitingSince = new Map<string, number>();
-  return async (reports, now) => {
-    const due = [...waitingSince].filter(([, since]) => now - since >= PATIENCE_MS).map(([wait]) => wait);
-    const listing =
-      reports.length === 0 ? "" : await runOnUnits(reports, LIST_LEFT, lease, { OVERDUE: due.join(" ") });
-    const linesOf = (kinds: string): string[] =>
-      listing.match(new RegExp(`(?<=^(?:${kinds}) ).+$`, "gm")) ?? [];
-    for (const mark of linesOf("mark")) {
-      if (mark.startsWith("h")) waitingSince.delete(`w${mark.slice(1)}`);
-      else if (!waitingSince.has(mark)) waitingSince.set(mark, now);
-    }
-    return {
-      all: linesOf("follows|left"),
-      followers: linesOf("follows"),
-      stuck: linesOf("stuck"),
-      overdue: linesOf("overdue"),
-    };
-  };
+/**
+ * The units that are still at work for a job, and the followers among them that it can wait for. Those that are `stuck`
+ * wait for the job, and are stopped. Each of `reports` is as the guard has given it.
+ */
+export async function unitsLeftBy(reports: readonly string[], lease: string) {
+  const listing = reports.length === 0 ? "" : await runOnUnits(reports, LIST_LEFT, lease);
+  const namesOf = (kinds: string): string[] =>
+    listing.match(new RegExp(`(?<=^(?:${kinds}) )\\S+$`, "gm")) ?? [];
+  return { all: namesOf("follows|left"), followers: namesOf("follows"), stuck: namesOf("stuck") };
 }

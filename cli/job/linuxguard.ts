@@ -106,7 +106,7 @@ sub find_orphans {
   }
   return scalar(@orphans);
 }
-my ($job, $code);
+my ($job, $code, $sentinel);
 # It only keeps a user's namespaces. Without it, all Podman of that user fails after a kill.
 sub is_pause_of_podman {
   return (get("/proc/$_[0]/cmdline") eq "catatonit\0-P\0" || get("/proc/$_[0]/comm") eq "podman pause\n")
@@ -234,6 +234,7 @@ sub listen_until {
     my ($order, $rest) = ($1, $2);
     @words = map { pack('H*', $_) } split(/,/, $rest, -1) if $order eq 'run';
     adopt_unit(split(' ', $rest)) if $order eq 'unit';
+    $sentinel = $rest if $order eq 'sentinel';
     $is_ordered = 1 if $order eq 'finish';
     next if $order ne 'until';
     $deadline = $rest if $rest > $deadline;
@@ -322,6 +323,7 @@ while (($is_running = reap() || find_orphans() || start_stand_in($orders)) && !$
 }
 my $is_late = now() >= kill_at() && ($is_running || $code == 137);
 end_job();
+kill('KILL', $sentinel) if $sentinel && get("/proc/$sentinel/environ") =~ /(^|\0)GUARD=$$\0/;
 report('ended', $code, $is_late ? 1 : 0);
 # A late answer must find this end open, or its writer would drop that line unread.
 listen_until(9e15) until $is_closed;

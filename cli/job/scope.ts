@@ -84,14 +84,26 @@ function giveScope(pid: string, onFailure: () => void): void {
   execFile("busctl", call.split(" "), (error) => error !== null && runs(pid) && onFailure());
 }
 
-/** Returns the function that dismisses it. */
-function postSentinel(scope: string, tag: string, deadline: Deadline, onFailure: () => void): () => void {
+export const folderOfCgroup = (pid: string): string => join(cgroupMount(), cgroupOf(pid));
+
+/** A Perl program in a scope of its own, which gets each new deadline as a line, and an empty one as its dismissal. */
+export interface Sentinel {
+  readonly pid: number | undefined;
+  tell(line: string): void;
+  dismiss(): void;
+}
+
+export function startSentinel(
+  program: string,
+  variables: NodeJS.ProcessEnv,
+  deadline: Deadline,
+  onFailure: () => void,
+): Sentinel {
   const env = {
     PATH: "/usr/bin:/bin",
     XDG_RUNTIME_DIR: `/run/user/${process.getuid?.()}`,
-    SCOPE: join(cgroupMount(), scope),
-    TAG: tag,
-    SENTINEL,
+    ...variables,
+    SENTINEL: program,
   };
   // Without a dollar sign, which systemd-run may expand.
   const words = ["--user", "--scope", "--quiet", "--collect", "perl", "-e", 'eval join "", @ENV{"SENTINEL"}'];
@@ -99,14 +111,20 @@ function postSentinel(scope: string, tag: string, deadline: Deadline, onFailure:
   child.on("error", onFailure).on("exit", (code) => code && onFailure());
   child.stdin.on("error", () => {}); // it has exited then
   for (const each of [child, child.stdin as Socket]) each.unref();
-  const tell = (): void => void child.stdin.write(`${deadline.at}\n`);
-  deadline.on("later", tell);
-  tell();
-  return () => {
-    deadline.off("later", tell);
+  const tell = (line: string): void => void child.stdin.write(`${line}\n`);
+  const tellDeadline = (): void => tell(String(deadline.at));
+  deadline.on("later", tellDeadline);
+  tellDeadline();
+  const dismiss = (): void => {
+    deadline.off("later", tellDeadline);
     child.stdin.end("\n");
   };
+  return { pid: child.pid, tell, dismiss };
 }
+
+/** Returns the function that dismisses it. */
+const postSentinel = (scope: string, tag: string, deadline: Deadline, onFailure: () => void): (() => void) =>
+  startSentinel(SENTINEL, { SCOPE: join(cgroupMount(), scope), TAG: tag }, deadline, onFailure).dismiss;
 
 /**
  * For a guard that may not move itself. A user's systemd may end at a logout, so that user's guard stays. Each scope

@@ -12,34 +12,8 @@ const RUNNERS_VALUE =
 const OTHER_VALUE =
   /^(-[gD]|--(setenv|host|machine|capsule|job-mode|background|group|chdir|on-\w+(-\w+)?(?<!change)))$/;
 
-const LONGEST_REST_MS = 5000;
-
-/** For the guard. */
-export const PERL_UNITS = String.raw`
-${PERL_ENDING}
-sub has_units { return keys(%of_systemd) + keys(%followers) }
-# systemd starts nothing while questions are pending. The slower it answers, the more rarely each guard asks.
-sub rest_after { return 4 * $_[0] < ${LONGEST_REST_MS} ? 4 * $_[0] : ${LONGEST_REST_MS} }
-# The guard must not wait for systemd, so a child stands for the units among the job's processes.
-my $has_stand_in;
-sub start_stand_in {
-  return 0 if !has_units() || $has_stand_in++;
-  local $0 = (split(' ', (keys %of_systemd, keys %followers)[0]))[1];
-  my $pid = fork() // return 0;
-  # The kill goes to its process group, which must not be the guard's.
-  setpgrp($pid, $pid);
-  return 1 if $pid;
-  close($_[0]);
-  while (my %found = units_at_work()) {
-    my ($took, @states) = (monotonic_micros() - $asked_at, grep { $_ && command_of($_) } values %found);
-    my ($from, $least) = (now(), rest_after($took / 1000));
-    # While one of their commands runs, the job is not over.
-    do { select(undef, undef, undef, 0.2) } while (now() < $from + $least
-      || now() < $from + ${LONGEST_REST_MS} && grep { -e '/proc/' . command_of($_) && !awaits_lease($_) } @states);
-  }
-  exit 0;
-}
-sub adopt_unit { follow_unit(@_); $has_stand_in = 0 }
+/** Adds to `PERL_ENDING`. `look_at_caller` follows the units that a client waits for. */
+export const PERL_CALLERS = String.raw`
 # Only the client knows the name that it has made up. One that waits for the end asks the bus for that unit's news.
 sub unit_of_runner {
   my ($pid, $manager, $program) = @_;
@@ -99,3 +73,33 @@ sub look_at_caller {
     report('unit', $key, @found) if !$is_last;
   }
 }`;
+
+const LONGEST_REST_MS = 5000;
+
+/** For the guard. */
+export const PERL_UNITS = `
+${PERL_ENDING}
+${PERL_CALLERS}
+sub has_units { return keys(%of_systemd) + keys(%followers) }
+# systemd starts nothing while questions are pending. The slower it answers, the more rarely each guard asks.
+sub rest_after { return 4 * $_[0] < ${LONGEST_REST_MS} ? 4 * $_[0] : ${LONGEST_REST_MS} }
+# The guard must not wait for systemd, so a child stands for the units among the job's processes.
+my $has_stand_in;
+sub start_stand_in {
+  return 0 if !has_units() || $has_stand_in++;
+  local $0 = (split(' ', (keys %of_systemd, keys %followers)[0]))[1];
+  my $pid = fork() // return 0;
+  # The kill goes to its process group, which must not be the guard's.
+  setpgrp($pid, $pid);
+  return 1 if $pid;
+  close($_[0]);
+  while (my %found = units_at_work()) {
+    my ($took, @states) = (monotonic_micros() - $asked_at, grep { $_ && command_of($_) } values %found);
+    my ($from, $least) = (now(), rest_after($took / 1000));
+    # While one of their commands runs, the job is not over.
+    do { select(undef, undef, undef, 0.2) } while (now() < $from + $least
+      || now() < $from + ${LONGEST_REST_MS} && grep { -e '/proc/' . command_of($_) && !awaits_lease($_) } @states);
+  }
+  exit 0;
+}
+sub adopt_unit { follow_unit(@_); $has_stand_in = 0 }`;

@@ -20,9 +20,15 @@ sub named_after {
   return grep { !/\@\Q$name\E\./ } split(' ', "$state->{OnSuccess} $state->{OnFailure}");
 }
 ${PERL_MARKS}
-my $has_taker;
-# Such a follower waits for the job's end, so the job must not wait for it.
-sub awaits_lease { return scalar(grep { substr($_, 2) eq $ENV{LEASE_MARK} } marks_of(processes_of_units(@_))) }
+my (%is_held, $has_taker);
+# Such a follower waits for the job's end, so the job must not wait for it. A job inside another holds that lease too.
+sub awaits_lease {
+  my @marks = marks_of(processes_of_units(@_)) or return 0;
+  for (my $pid = %is_held ? 0 : $$; $pid > 1; ($pid) = get("/proc/$pid/stat") =~ /.*\) \S (\d+)/s) {
+    $is_held{substr($_, 2)} = 1 for "h:$ENV{LEASE_MARK}", marks_of($pid);
+  }
+  return scalar(grep { $is_held{substr($_, 2)} } @marks);
+}
 sub note_follower {
   my ($key, $since, $is_server) = @_;
   $followers{$key} = [$since, $is_server] if !$followers{$key} || $since < $followers{$key}[0];

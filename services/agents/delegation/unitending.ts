@@ -329,22 +329,17 @@ do {
 } while ($is_left);`);
 
 /** Each of `reports` is as the guard has given it. `lease` is the name of a job's lease, and empty for a member. */
-function withUnits(
-  reports: readonly string[],
-  script: string,
-  lease: string,
-  variables = {},
-): Promise<{ stdout: string }> {
+function withUnits(reports: readonly string[], script: string, lease: string): Promise<{ stdout: string }> {
   const options = {
-    env: { PATH: "/usr/bin:/bin", LEASE_MARK: lease && markOf(lease), ...variables },
+    env: { PATH: "/usr/bin:/bin", LEASE_MARK: lease && markOf(lease) },
     timeout: LAST_RESORT_MS,
   };
   return promisify(execFile)("perl", ["-e", script, "--", ...reports], options);
 }
 
 /** Returns what `code` prints, or nothing if it fails. It can use all of `PERL_ENDING`. */
-export function runOnUnits(reports: readonly string[], code: string, lease: string, variables = {}) {
-  return withUnits(reports, scriptWith(code), lease, variables).then(
+export function runOnUnits(reports: readonly string[], code: string, lease: string) {
+  return withUnits(reports, scriptWith(code), lease).then(
     ({ stdout }) => stdout,
     () => "",
   );

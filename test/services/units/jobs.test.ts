@@ -595,8 +595,12 @@ test("a job does not wait for a hardened follower that is refused the lease agai
   assert.equal((await machine.run(["systemctl", "show", "-PActiveState", "sealed"])).trim(), "activating");
 });
 
-test("a follower that waits too long for another lease is cancelled and named", async () => {
+test("a follower that asks for an outer job's lease leaves, or is cancelled if a unit lies between", async (t) => {
   const task = "[Service]\nType=oneshot\nExecStart=";
+  const inner = `${process.execPath} /run/supervising.mjs sh -c 'systemctl start nested; sleep 1'`;
+  const outer = `import { showLease } from "${built}/services/agents/delegation/leasemarks.js";
+showLease("outer", true);${SUPERVISING.replace('"job"', '"outer"')}`;
+  await machine.write("/run/outer.mjs", outer);
   await machine.write("/run/taker.mjs", TAKER);
   await machine.write("/run/supervising.mjs", SUPERVISING);
   await machine.write(
@@ -607,18 +611,42 @@ test("a follower that waits too long for another lease is cancelled and named", 
     "/etc/systemd/system/nested.service",
     `[Unit]\nOnSuccess=circles.service\n${task}sleep 1\n`,
   );
-  await machine.run([
-    process.execPath,
-    "/run/supervising.mjs",
-    "sh",
-    "-c",
-    "systemctl start nested; sleep 1",
-  ]);
-  assert.match(await machine.run(["cat", "/run/told"]), /circles\.service has waited 30 s for another lease/);
-  assert.notEqual(
-    (await machine.run(["systemctl", "show", "-PActiveState", "circles"])).trim(),
-    "activating",
+  await machine.write("/etc/systemd/system/between.service", `${task}${inner}\n`);
+  await machine.write(
+    "/etc/systemd/system/around.service",
+    `[Unit]\nOnSuccess=between.service\n${task}sleep 1\n`,
   );
+  t.after(() => machine.run(["systemctl", "stop", "circles"]));
+  const stateAfter = async (line: string): Promise<string> => {
+    await machine.write("/run/told", "");
+    await machine.run([process.execPath, "/run/outer.mjs", "sh", "-c", line]);
+    return (await machine.run(["systemctl", "show", "-PActiveState", "circles"])).trim();
+  };
+  for (const unit of ["between", "around"]) {
+    assert.notEqual(await stateAfter(`systemctl start ${unit}`), "activating");
+    assert.match(await machine.run(["cat", "/run/told"]), /circles\.service waits for this job/);
+  }
+  assert.equal(await stateAfter(inner), "activating");
+});
+
+test("G13: a user's task ends when systemd kills or stops the unit of the job that waits for it", async (t) => {
+  await machine.run(["sh", "-c", "id worker || useradd worker"]);
+  const uid = (await machine.run(["id", "-u", "worker"])).trim();
+  await machine.tryRun(["systemctl", "start", `user@${uid}`]);
+  if (!(await has(`/run/user/${uid}/systemd/private`))) return t.skip("no user manager");
+  await machine.write("/etc/systemd/user/chore.service", `[Service]\nType=oneshot\nExecStart=${WORK}\n`);
+  await machine.write("/run/users.mjs", SUPERVISING.replace("/run/told", "/dev/null"));
+  const settings = ["-G", "-pUser=worker", `-EXDG_RUNTIME_DIR=/run/user/${uid}`];
+  const job = [process.execPath, "/run/users.mjs", "systemctl", "--user", "start", "chore"];
+  const hasSentinel = async () =>
+    /^[^Z].*\/run-.*\.scope/m.test(await machine.run(["ps", "-wwu", "worker", "-o", "state,cgroup:200"]));
+  t.after(() => machine.tryRun(["systemctl", "kill", "-sKILL", "asks-STOP"]));
+  for (const signal of ["KILL", "STOP"]) {
+    await machine.run(["systemd-run", `--unit=asks-${signal}`, ...settings, ...job]);
+    await until("the task and the sentinel", async () => (await works()) && hasSentinel());
+    await machine.tryRun(["systemctl", "kill", `-s${signal}`, `asks-${signal}`]);
+    await until(`the task's end after ${signal}`, async () => !(await works()) && !(await hasSentinel()));
+  }
 });
 
 test("G13: a follower with another lease, and an empty line in a command, ends with the job", async () => {
