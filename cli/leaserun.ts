@@ -18,7 +18,7 @@ import {
 } from "./job/container.ts";
 import { ignoresHangup } from "./job/inherited.ts";
 import { startJob } from "./job/job.ts";
-import { unitsLeftBy } from "./job/leftunits.ts";
+import { type Refusals, unitsLeftBy } from "./job/leftunits.ts";
 import { securePodman } from "./job/podman.ts";
 import { stopOfUnit } from "./job/scope.ts";
 import { ABSENCE_MS, lookAtLease } from "./leasewatch.ts";
@@ -66,7 +66,8 @@ export async function runWithLease(run: LeaseRun): Promise<number> {
       : `leasehold: ${text}`;
     process.stderr.write(`${line}\n`);
   };
-  showLease(run.name, false);
+  // A single try must not pass for a wait, by which a follower leaves its job.
+  showLease(run.name, run.wait > 0 ? "waiting" : "refused");
   if (ignoresHangup) process.on("SIGHUP", () => {});
   const interrupt = new AbortController();
   const giveUp = (): void => interrupt.abort(new Error("interrupted while waiting"));
@@ -99,7 +100,7 @@ export async function runWithLease(run: LeaseRun): Promise<number> {
         await stayForHolder(run.name);
       throw error;
     });
-  showLease(run.name, true);
+  showLease(run.name, "holding");
   for (const signal of FORWARDED) process.removeListener(signal, giveUp);
   if (run.json) say("held", `${run.name} is held`, lease.token.toString());
   let isInterrupted = false;
@@ -208,15 +209,20 @@ export async function supervise(
     return job.follow(report);
   };
   let hasEnded = false;
+  const refusals: Refusals = new Map();
   /** A follower's run may be a stranger's, so only a signal or the lease's end cuts it short. */
   const awaitFollowers = async (wasWaiting = false): Promise<void> => {
     if (stoppedBy !== null || (units.size === 0 && !linger)) return killLeftovers();
-    const { all, followers, stuck } = await unitsLeftBy([...units.values()], name);
+    const { all, followers, stuck, polling } = await unitsLeftBy([...units.values()], name, refusals);
     for (const unit of stuck) warn(`${unit} waits for this job, which would wait for it, so it is cancelled`);
+    for (const unit of polling)
+      warn(
+        `${unit} polls for a lease that is held for it, so it is cancelled; give it a longer --wait instead`,
+      );
     if (hasEnded || isFinishing) return;
     if (followers.length > 0 && !wasWaiting)
       say("waiting", `${name} stays held for ${followers.join(", ")}, which may follow a unit of the job`);
-    if (linger || followers.length > 0 || wasWaiting || stuck.length > 0) {
+    if (linger || followers.length > 0 || wasWaiting || stuck.length + polling.length > 0) {
       grace = setTimeout(awaitFollowers, GRACE_MS, followers.length > 0);
       return;
     }

@@ -30,7 +30,7 @@ sub awaits_this_job {
   return 0;
 }
 sub closes_circle {
-  my %is_asked = map { s/^w/h/r => 1 } grep { /^w/ } marks_of(processes_of_units(@_)) or return 0;
+  my %is_asked = map { s/^./h/r => 1 } @_ or return 0;
   my @holders = grep { grep { $is_asked{$_} } marks_of($_) } map { m{(\d+)$} } glob('/proc/[0-9]*') or return 0;
   # The search fills the tables with the other job's units.
   my $searcher = fork() // return 0;
@@ -49,21 +49,42 @@ my ($own) = get('/proc/self/cgroup') =~ m{^0::.*/([^/]+\.service)$}m;
 my %following = followers_at_work();
 for my $key (sort keys %all) {
   my ($state, $manager, $unit) = ($all{$key} || {}, split(' ', $key));
-  my $is_stuck = $all{$key} && (awaits_lease($state) || closes_circle($state))
+  my @pids = $all{$key} ? processes_of_units($state) : ();
+  my $is_stuck = $all{$key} && (awaits_lease($state) || closes_circle(grep { /^w/ } marks_of(@pids)))
     || $state->{Job} && $state->{ActiveState} =~ /^(inactive|failed)$/
     && grep({ $_ eq $own } busy_services($manager)) && grep { $_ eq $own } services_before($manager, $unit);
   my $kind = $is_stuck ? 'stuck' : exists $following{$key} && !is_retry($state) ? 'follows' : 'left';
   print("$kind $unit$/");
   stop_all(\%all, $key) if $is_stuck;
+  for my $pid (@pids) {
+    print("refused $key $pid$/") if grep { /^r:(.*)/ && ($is_held{$1} || closes_circle($_)) } marks_of($pid);
+  }
 }`;
+
+const CANCEL = String.raw`my %all = map { $_ => states_of(split) } keys %of_systemd; stop_all(\%all, keys %all);`;
+/** A unit that has been refused so often polls for the lease, which it cannot get while the job waits for it. */
+const REFUSALS = 3;
+
+/** By "MANAGER UNIT", the processes that were seen to be refused. */
+export type Refusals = Map<string, Set<string>>;
 
 /**
  * The units that are still at work for a job, and the followers among them that it can wait for. Those that are `stuck`
- * wait for the job, and are stopped. Each of `reports` is as the guard has given it.
+ * or `polling` wait for the job, and are stopped. Each of `reports` is as the guard has given it.
  */
-export async function unitsLeftBy(reports: readonly string[], lease: string) {
+export async function unitsLeftBy(reports: readonly string[], lease: string, refusals: Refusals) {
   const listing = reports.length === 0 ? "" : await runOnUnits(reports, LIST_LEFT, lease);
   const namesOf = (kinds: string): string[] =>
     listing.match(new RegExp(`(?<=^(?:${kinds}) )\\S+$`, "gm")) ?? [];
-  return { all: namesOf("follows|left"), followers: namesOf("follows"), stuck: namesOf("stuck") };
+  for (const [, key = "", pid = ""] of listing.matchAll(/^refused (.*) (\d+)$/gm))
+    refusals.set(key, (refusals.get(key) ?? new Set<string>()).add(pid));
+  const polling = [...refusals].filter(([, pids]) => pids.size >= REFUSALS).map(([key]) => key);
+  if (polling.length > 0) await runOnUnits(polling, CANCEL, lease);
+  for (const key of polling) refusals.delete(key);
+  return {
+    all: namesOf("follows|left"),
+    followers: namesOf("follows"),
+    stuck: namesOf("stuck"),
+    polling: polling.map((key) => key.split(" ")[1]!),
+  };
 }

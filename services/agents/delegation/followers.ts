@@ -27,7 +27,7 @@ sub awaits_lease {
   for (my $pid = %is_held ? 0 : $$; $pid > 1; ($pid) = get("/proc/$pid/stat") =~ /.*\) \S (\d+)/s) {
     $is_held{substr($_, 2)} = 1 for "h:$ENV{LEASE_MARK}", marks_of($pid);
   }
-  return scalar(grep { $is_held{substr($_, 2)} } @marks);
+  return scalar(grep { !/^r/ && $is_held{substr($_, 2)} } @marks);
 }
 sub note_follower {
   my ($key, $since, $is_server) = @_;

@@ -1,12 +1,12 @@
 /**
- * Shows a job's guard that a process asks for a lease, or holds it. A command line would not: its words may be those of
+ * Shows a job's guard how far a process has got with a lease. A command line would not: its words may be those of
  * another lease's command. The mark is a thread's name, which every user can read, and which `ps` does not show.
  */
 import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 
-/** Several looks of a guard at its followers. */
+/** Most of the time between two looks of a job at its followers. */
 const SHOWN_MS = 3000;
 const STEP_MS = 100;
 
@@ -14,10 +14,12 @@ const STEP_MS = 100;
 export const markOf = (lease: string): string =>
   createHash("sha256").update(lease).digest("base64url").slice(0, 12);
 
-const nameOf = (lease: string, isHeld: boolean): string => `l${isHeld ? "h" : "w"}:${markOf(lease)}`;
+type Stage = "waiting" | "holding" | "refused";
 
-export function showLease(lease: string, isHeld: boolean): void {
-  const name = nameOf(lease, isHeld);
+const nameOf = (lease: string, stage: Stage): string => `l${stage[0]}:${markOf(lease)}`;
+
+export function showLease(lease: string, stage: Stage): void {
+  const name = nameOf(lease, stage);
   try {
     const thread = readdirSync("/proc/self/task").find((id) => id !== String(process.pid));
     writeFileSync(`/proc/self/task/${thread}/comm`, name);
@@ -39,16 +41,19 @@ function shows(pid: string, name: string): boolean {
 
 /**
  * After a refusal. The holder may be waiting for this process's unit, which would ask again for ever. So the process
- * stays until that holder has seen it. A hardened unit does not show who else runs on the machine.
+ * stays for that holder to count it. A hardened unit does not show who else runs on the machine.
  */
 export async function stayForHolder(lease: string): Promise<void> {
+  showLease(lease, "refused");
   if (!existsSync("/run/systemd/system") || !existsSync("/proc/self")) return;
-  const holder = readdirSync("/proc").find((pid) => /^\d+$/.test(pid) && shows(pid, nameOf(lease, true)));
+  const holder = readdirSync("/proc").find(
+    (pid) => /^\d+$/.test(pid) && shows(pid, nameOf(lease, "holding")),
+  );
   const isBlind = process.env.INVOCATION_ID !== undefined && !shows("1", "systemd");
   const mayWait = (): boolean => (holder === undefined ? isBlind : existsSync(`/proc/${holder}`));
   for (let stayed = 0; stayed < SHOWN_MS && mayWait(); stayed += STEP_MS) await sleep(STEP_MS);
 }
 
-/** Each is "w:MARK" for a lease that one of these processes waits for, or "h:MARK" for one that it holds. */
+/** Those of these processes, each after the first letter of its stage, as in "w:MARK". */
 export const PERL_MARKS = String.raw`
-sub marks_of { return map { get($_) =~ /^l([wh]:\S+)$/ } map { glob("/proc/$_/task/*/comm") } @_ }`;
+sub marks_of { return map { get($_) =~ /^l([whr]:\S+)$/ } map { glob("/proc/$_/task/*/comm") } @_ }`;

@@ -574,32 +574,29 @@ test("G13: a follower that gives up asking for the lease is a part of the job ag
   assert.equal(await works(), false);
 });
 
-test("a job does not wait for a hardened follower that is refused the lease again and again", async (t) => {
+test("G13: a hardened follower that is refused the lease stays in the job, and is cancelled if it polls", async () => {
   const task = "[Service]\nType=oneshot\nExecStart=";
   const marks = `import * as marks from "${built}/services/agents/delegation/leasemarks.js";`;
-  await machine.write(
-    "/run/refused.mjs",
-    `${marks} marks.showLease("job", false); await marks.stayForHolder("job");`,
-  );
-  await machine.write("/run/holding.mjs", `${marks} marks.showLease("job", true);${SUPERVISING}`);
+  await machine.write("/run/refused.mjs", `${marks} await marks.stayForHolder("job");`);
+  await machine.write("/run/holding.mjs", `${marks} marks.showLease("job", "holding");${SUPERVISING}`);
   await machine.write(
     "/etc/systemd/system/sealed.service",
-    `${task}sh -c 'while sleep 2; do ${process.execPath} /run/refused.mjs; done'\nReadOnlyPaths=/\n`,
+    `${task}sh -c 'while :; do ${process.execPath} /run/refused.mjs; done'\nReadOnlyPaths=/\n`,
   );
   await machine.write(
     "/etc/systemd/system/inner.service",
     `[Unit]\nOnSuccess=sealed.service\n${task}sleep 1\n`,
   );
-  t.after(() => machine.run(["systemctl", "stop", "sealed"]));
   await machine.run([process.execPath, "/run/holding.mjs", "sh", "-c", "systemctl start inner; sleep 1"]);
-  assert.equal((await machine.run(["systemctl", "show", "-PActiveState", "sealed"])).trim(), "activating");
+  assert.notEqual((await machine.run(["systemctl", "show", "-PActiveState", "sealed"])).trim(), "activating");
+  assert.match(await machine.run(["cat", "/run/told"]), /sealed\.service polls for a lease/);
 });
 
 test("a follower that asks for an outer job's lease leaves, or is cancelled if a unit lies between", async (t) => {
   const task = "[Service]\nType=oneshot\nExecStart=";
   const inner = `${process.execPath} /run/supervising.mjs sh -c 'systemctl start nested; sleep 1'`;
   const outer = `import { showLease } from "${built}/services/agents/delegation/leasemarks.js";
-showLease("outer", true);${SUPERVISING.replace('"job"', '"outer"')}`;
+showLease("outer", "holding");${SUPERVISING.replace('"job"', '"outer"')}`;
   await machine.write("/run/outer.mjs", outer);
   await machine.write("/run/taker.mjs", TAKER);
   await machine.write("/run/supervising.mjs", SUPERVISING);
