@@ -23,6 +23,7 @@ import {
   usersOfOwnDisks,
 } from "./formerdisks.ts";
 import { requireClearedDisk } from "./identity.ts";
+import { awaitMountsAbove } from "./latemounts.ts";
 import { isWithin, listMounts, type Mount, mountsToward, withMountsOn } from "./mounts.ts";
 import { otherGroupsOn, spareOriginals } from "./othermounts.ts";
 import { forgetMount, notedMount, noteMount, ownMount, type Place, showsWhatIsAsked } from "./ownmount.ts";
@@ -103,6 +104,7 @@ async function placeOf(resource: Resource, operation: Operation): Promise<Place>
 async function start(resource: Resource, operation: StartOperation): Promise<void> {
   const { subject, parameters } = resource;
   forgetMount(operation);
+  await awaitMountsAbove(subject, parameters.at ?? "", operation);
   const place = await placeOf(resource, operation);
   const { at, disk } = place;
   const setting = await ruleOutOtherMounts(resource, place, operation);

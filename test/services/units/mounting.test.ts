@@ -163,3 +163,30 @@ test("X6: nobody starts a unit on the holder while its disk's place is a bare fo
   assert.equal(await state(), "active");
   assert.equal((await driver.ask("stop")).value, null);
 });
+
+test("X5: a start waits for a mount above its place that systemd has queued", async (t) => {
+  await machine.write("/etc/fstab", "tmpfs /srv/late tmpfs nofail,x-systemd.requires=checking.service\n");
+  await machine.write(
+    "/etc/systemd/system/checking.service",
+    "[Service]\nType=oneshot\nExecStart=sleep 999\n",
+  );
+  await machine.run(["sh", "-c", "systemctl daemon-reload; systemctl start --no-block srv-late.mount"]);
+  t.after(() => machine.run(["systemctl", "stop", "srv-late.mount", "checking"]));
+  const run = `async ([program, ...args]) =>
+    ({ status: 0, output: String(require("child_process").execFileSync(program, args)) })`;
+  const waitFor = (source: string, at: string) =>
+    machine.run([
+      process.execPath,
+      "-e",
+      `const run = ${run};
+      import("${built}/services/agents/storage/latemounts.js")
+        .then((late) => late.awaitMountsAbove("${source}", "${at}", { timeout: 1000, warn() {}, run }))
+        .then(() => "free", String).then(console.log)`,
+    ]);
+  await machine.run(["ln", "-s", "late/db", "/srv/linked"]);
+  assert.match(await waitFor("LABEL=db", "/srv/linked"), /yet to mount \/srv\/late;/);
+  assert.match(await waitFor("/srv/late", "/srv/bound"), /yet to mount \/srv\/late;/);
+  assert.match(await waitFor("LABEL=db", "/srv/later"), /^free/);
+  await machine.run(["systemctl", "stop", "srv-late.mount"]);
+  assert.match(await waitFor("LABEL=db", "/srv/late/db"), /^free/);
+});
