@@ -14,8 +14,10 @@ export interface Outgoing {
   held: Held[];
   /** Null while no heartbeat is about to leave. */
   piggybacked: Piggybacked[] | null;
+  /** No request can reach such a leader. Its rounds must fail with its streams, so that it steps down. */
+  isCutOff: boolean;
 }
-export const newOutgoing = (): Outgoing => ({ held: [], piggybacked: null });
+export const newOutgoing = (): Outgoing => ({ held: [], piggybacked: null, isCutOff: false });
 
 /** Removes and returns the messages whose write is durable. */
 export function takeDurable(outgoing: Outgoing, durable: number): readonly Held[] {
@@ -27,12 +29,12 @@ export function takeDurable(outgoing: Outgoing, durable: number): readonly Held[
 
 /** Queues the message for this turn's heartbeat if possible, and returns whether it did. */
 export function tryPiggyback(
-  { piggybacked }: Outgoing,
+  { piggybacked, isCutOff }: Outgoing,
   to: NodeId,
   message: Message,
   lastIndex: LogIndex,
 ): boolean {
-  if (piggybacked === null || !mayPiggyback(message, lastIndex)) return false;
+  if (piggybacked === null || isCutOff || !mayPiggyback(message, lastIndex)) return false;
   piggybacked.push({ to, message });
   return true;
 }

@@ -2,7 +2,8 @@
  * Heartbeats carry Raft's idle rounds, because a separate message would wake each receiver once more. They
  * carry only messages that Raft can lose, duplicate or reorder at no cost. All others use the peer streams.
  */
-import type { Entry, LogIndex, Message, NodeId } from "./core/types.ts";
+import { quorumValue } from "./core/quorum.ts";
+import type { Configuration, Entry, LogIndex, Message, NodeId } from "./core/types.ts";
 import type { IdleAnswer, IdleRound } from "./sessions/types.ts";
 
 /** A message that waits for this turn's heartbeat. */
@@ -17,6 +18,11 @@ export function mayPiggyback(message: Message, lastIndex: LogIndex): boolean {
   if (message.type !== "append-request" || message.entries.length > 0) return false;
   return message.prevIndex === lastIndex && message.commit === lastIndex;
 }
+
+/** Whether a leader has no streams to a majority. In a pair, the other node could not lead either. */
+export const isCutOff = (configuration: Configuration, unreached: readonly NodeId[]): boolean =>
+  configuration.voters.length > 2 &&
+  quorumValue(configuration, (voter) => Number(!unreached.includes(voter))) === 0;
 
 /** The queued round if it is the same for every recipient of the heartbeat, or null. */
 export function commonRound(piggybacked: readonly Piggybacked[], to: readonly NodeId[]): IdleRound | null {

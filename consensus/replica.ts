@@ -32,7 +32,7 @@ import { takeRemaining } from "./outgoing.ts";
 import type { OwnSession } from "./ownsession.ts";
 import type { PairDriver } from "./pairdriver.ts";
 import { createParts } from "./parts.ts";
-import { answerMessage, roundMessage } from "./piggyback.ts";
+import { answerMessage, isCutOff, roundMessage } from "./piggyback.ts";
 import type { Requests } from "./requests.ts";
 import { heardOf, isEchoing, newestOf, type PeerLiveness } from "./sessions/liveness.ts";
 import { count, startTerm } from "./sessions/silence.ts";
@@ -150,6 +150,10 @@ export class Replica {
   /** This node's own outlets have read as off during a split (R8). */
   readsAsOff(): void {
     this.pairDriver.readsAsOff();
+  }
+  /** The nodes whose heartbeats arrive while no peer stream to them comes about. */
+  set unreached(nodes: readonly NodeId[]) {
+    this.state.outgoing.isCutOff = this.role === "leader" && isCutOff(this.core.configuration, nodes);
   }
   set awaitsOwnReading(isOverdue: boolean) {
     this.pairDriver.awaitsOwnReading = isOverdue;

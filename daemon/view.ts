@@ -57,6 +57,7 @@ import type { NodeParts } from "./parts.ts";
 import { inSlices } from "./slices.ts";
 import { type AskGroups, apiOf, Holders } from "./status/holders.ts";
 import { type PackedStatus, unpackStatus } from "./status/packed.ts";
+import { watchStreams } from "./status/peerstreams.ts";
 import { statusSteps } from "./status/status.ts";
 
 export interface ViewOptions {
@@ -85,7 +86,7 @@ export class NodeView implements ClusterView {
   private readonly worker = new DocumentWorker();
   private readonly documents: DocumentOperations;
   private readonly power: FenceRequests;
-  private readonly endWatch: () => void;
+  private readonly endWatches: readonly (() => void)[];
   private readonly holders: Holders | null;
 
   /** `stored` is the log as this daemon found it on its disk. */
@@ -95,7 +96,10 @@ export class NodeView implements ClusterView {
     this.proposer = proposer;
     this.keys = new KeyRegister(proposer, stored, parts.replica.configurations.flatMap(membersOf));
     this.power = new FenceRequests(parts, proposer);
-    this.endWatch = watchAftermath(parts, (command) => void proposeAndWait(proposer, [command], 1000));
+    this.endWatches = [
+      watchAftermath(parts, (command) => void proposeAndWait(proposer, [command], 1000)),
+      watchStreams(parts),
+    ];
     const { ask } = options;
     this.holders =
       ask === undefined
@@ -124,7 +128,7 @@ export class NodeView implements ClusterView {
 
   close(): void {
     this.worker.close();
-    this.endWatch();
+    for (const end of this.endWatches) end();
   }
 
   status(): StatusReply {

@@ -14,6 +14,17 @@ export function streamFailureOf(parts: NodeParts, node: NodeId): string | null {
   return paths.some(({ mode, state }) => mode !== "serial" && state !== "lost") ? failure : null;
 }
 
+const LOOK_MS = 2000;
+
+/** Keeps the replica informed of these nodes. Returns the function that ends that. */
+export function watchStreams(parts: NodeParts): () => void {
+  const timer = setInterval(() => {
+    const names = parts.replica.ledger.document?.nodes.map(({ name }) => name) ?? [];
+    parts.replica.unreached = names.filter((name) => streamFailureOf(parts, name) !== null);
+  }, LOOK_MS).unref();
+  return () => clearInterval(timer);
+}
+
 const RENEW = "`leasehold keys renew` (without the authority: --out DIR of `leasehold init`)";
 
 /** Null unless this node's own log has revoked the key that it runs with. */

@@ -65,6 +65,7 @@ class Trio {
   readonly streamed: { readonly from: NodeId; readonly envelope: Envelope }[] = [];
   beats = 0;
   losesBeats = false;
+  behindFirewall: Replica | undefined;
   private readonly replicas = new Map<NodeId, Replica>();
   private wire: { readonly to: NodeId; readonly event: ReplicaEvent }[] = [];
 
@@ -114,7 +115,10 @@ class Trio {
   private give(to: NodeId, event: ReplicaEvent): void {
     for (const effect of this.replicas.get(to)!.handle(event, this.now)) {
       if (effect.type === "write") this.give(to, { type: "written", seq: effect.seq });
-      if (effect.type === "send") {
+      if (
+        effect.type === "send" &&
+        ![to, effect.to].some((node) => this.replicas.get(node) === this.behindFirewall)
+      ) {
         this.streamed.push({ from: to, envelope: effect.envelope });
         this.wire.push({
           to: effect.to,
@@ -152,4 +156,18 @@ test("a leader whose heartbeats are lost is followed no longer, and steps down (
   trio.losesBeats = true;
   trio.live(10 * timing.electionMax);
   assert.ok(before.role !== "leader" || before.term > led);
+});
+
+test("a leader that has no streams to a majority gives way, although its heartbeats arrive", () => {
+  const trio = new Trio();
+  trio.live(2000);
+  const before = trio.leader!;
+  const others = voters.filter((voter) => voter !== before.leader);
+  trio.behindFirewall = before;
+  before.unreached = others.slice(1);
+  trio.live(10 * timing.electionMax);
+  assert.equal(trio.leader, before, "one peer is enough");
+  before.unreached = others;
+  trio.live(10 * timing.electionMax);
+  assert.ok(others.some((voter) => voter === trio.leader?.leader));
 });
