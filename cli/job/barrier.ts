@@ -15,8 +15,8 @@ sub bar_followers {
   my @new = grep { ($is_late || !$followers{$_}[1]) && !$is_barred{$_}++ } keys %followers or return 0;
   # No pause reaches a task's container.
   has_containers_left() if $is_late;
-  for my $manager (qw(--system --user)) {
-    my @units = map { /^$manager (.*)/ } @new or next;
+  for my $manager (managers_of(@new)) {
+    my @units = map { /^$manager (.*)/ } @new;
     my $name = "job-guard-$$-barrier-" . @barriers . '.service';
     my @order = map { 'Before=' . s/\\/\\\\/gr } @units;
     my @settings = (qw(Type=oneshot DefaultDependencies=no SuccessExitStatus=TERM), @order);

@@ -110,7 +110,8 @@ sub cgroup_of_unit {
   my ($manager, $unit) = split(' ', $_[0]);
   my $root = quotemeta((get('/proc/1/cgroup') =~ m{^0::(.*)/init\.scope$}m)[0]);
   my $slices = '(?:/[^/\n]+\.slice)*';
-  return $root . $slices . ($manager eq '--user' ? "/user\@$>\\.service$slices" : '') . '/_?' . quotemeta($unit);
+  my $users = $manager eq '--system' ? '' : '/user@' . owner_of($manager) . "\\.service$slices";
+  return "$root$slices$users/_?" . quotemeta($unit);
 }
 sub text_of_unit {
   my ($manager, $unit) = @_;
@@ -132,7 +133,8 @@ sub suspects_of {
   opendir(my $folder, runtime_of($manager) . '/units') or return;
   my @begun = grep { has_begun_since($since, $manager, $_) } map { /^invocation:(.*\.service)$/ } readdir($folder);
   return map { "$manager $_" } grep {
-    my $text = /^(systemd-|dbus|leasehold)/ ? '' : text_of_unit($manager, $_);
+    # Root opens no file of a user, which may be a pipe or a link to a device.
+    my $text = /^(systemd-|dbus|leasehold)/ ? '' : stranger_of($manager) ? 'Type=oneshot' : text_of_unit($manager, $_);
     $text =~ /^\s*Type\s*=\s*oneshot/m || $_ eq $named && $text =~ /^\s*Exec(StartPre|Condition)\s*=/m;
   } @begun;
 }

@@ -24,8 +24,8 @@ sub unit_of_runner {
   # Any other hears of strangers' units too.
   my $folder = runtime_of($manager) . '/transient';
   defined $program && opendir(my $units, $folder) or return;
-  return grep { /\.service$/ && index($heap, "\0$_\0") >= 0 && get("$folder/$_") =~ /^ExecStart=.*\Q$program\E"/m }
-    readdir($units);
+  return grep { stranger_of($manager) || get("$folder/$_") =~ /^ExecStart=.*\Q$program\E"/m }
+    grep { /^\S+\.service$/ && index($heap, "\0$_\0") >= 0 } readdir($units);
 }
 # Returns its options without their values, and its other words. Those of a runner begin with its program.
 sub parted {
@@ -39,6 +39,13 @@ sub parted {
   }
   return (\@options, @others, @words);
 }
+# The user of "--machine NAME@". A directory service could hang the guard, but systemd has noted who is logged in.
+sub user_behind {
+  my ($name) = join("\0", '', @_, '') =~ /\0(?:-M\0?|--machine[=\0])([^\0\@]+)\@(?:\.host)?\0/ or return;
+  my @known = grep { $_ eq $name || get("/run/systemd/users/$_") =~ /^NAME=\Q$name\E$/m }
+    map { m{/(\d+)$} } glob('/run/systemd/users/*');
+  return $known[0] // (get('/etc/passwd') =~ /^\Q$name\E:[^:]*:(\d+)/m)[0];
+}
 my (%is_named, %first_seen, %called_at, %waiting_since);
 sub look_at_caller {
   my ($pid, $program, $is_last) = @_;
@@ -49,9 +56,15 @@ sub look_at_caller {
   return if $has{'--scope'} || $has{'--no-block'} && !$awaits_end;
   return if !$is_runner && $first !~ /(start|(?<!daemon-)reload|^isolate)$/ && !($first =~ /enable$/ && $has{'--now'});
   my ($manager, $user) = ($has{'--user'} && $program ne 'run0' ? '--user' : '--system', user_of($pid) // return);
+  # It only carries the call of a client with --machine.
+  return if $is_runner && $first =~ m{(^|/)systemd-stdio-bridge$};
+  my $is_elsewhere = grep { m'${OTHER_MACHINE.source}' } @$options;
+  my $named = $is_elsewhere == 1 && $manager eq '--user' ? user_behind(@all) : undef;
+  ($user, $is_elsewhere) = ($named, 0) if defined $named && (!$user || $user == $named);
+  $manager = "--user=$user" if $manager eq '--user' && $user && !$>;
   # Root's guard must not end a unit for a user who could not.
-  my $is_ours = $user == $> || !$user && !$is_runner && $manager eq '--system';
-  if (!$is_ours || grep { m'${OTHER_MACHINE.source}' } @$options) {
+  my $is_ours = $user == $> || stranger_of($manager) || !$user && !$is_runner && $manager eq '--system';
+  if (!$is_ours || $is_elsewhere) {
     # A start that takes a while may be a task's.
     my $waits = $awaits_end || now() > ($first_seen{$pid} //= now()) + 2000;
     report('unguarded', $program) if $waits && !$is_last && !$is_named{$program}++;
@@ -69,7 +82,8 @@ sub look_at_caller {
     delete $is_traced{$key};
     $called_since{$key} //= $since;
     # It may be gone before systemd is asked.
-    $last_state{$key} = { get(runtime_of($manager) . "/transient/$unit") =~ /^(On\w+)=(.*)/mg } if $is_runner;
+    $last_state{$key} = { get(runtime_of($manager) . "/transient/$unit") =~ /^(On\w+)=(.*)/mg }
+      if $is_runner && !stranger_of($manager);
     report('unit', $key, @found) if !$is_last;
   }
 }`;

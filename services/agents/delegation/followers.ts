@@ -67,7 +67,7 @@ sub busy_services {
 sub trace_calls {
   my ($is_at_work) = @_;
   return if !$ENV{LEASE_MARK};
-  for my $manager (qw(--system --user)) {
+  for my $manager (managers_of(keys %of_systemd)) {
     my @keys = grep { /^$manager / && $of_systemd{$_}[2] && !$is_traced{$_} } keys %of_systemd or next;
     next if !$is_at_work && !(my @busy = busy_services($manager)) && !$has_timed_out;
     my ($first) = sort { $a <=> $b } map { $called_since{$_} // $of_systemd{$_}[2] } @keys;
@@ -81,7 +81,7 @@ sub services_before {
 # As units_at_work.
 sub followers_at_work {
   my %found;
-  for my $manager (qw(--system --user)) {
+  for my $manager (managers_of(keys %followers)) {
     my @keys = grep { /^$manager / } keys %followers or next;
     my @busy = grep { $followers{"$manager $_"} } busy_services($manager);
     my @states = @busy ? states_of($manager, @busy) : ();
@@ -102,7 +102,7 @@ sub followers_at_work {
 # Their queued start fails with these units of a job, also through other tasks.
 sub servers_behind {
   my ($states, @keys, @servers) = @_;
-  for my $manager ($ENV{LEASE_MARK} ? qw(--system --user) : ()) {
+  for my $manager ($ENV{LEASE_MARK} ? managers_of(@keys) : ()) {
     my (@level, %is_seen) = @$states{grep { /^$manager / } @keys};
     while (my @users = grep { !$is_seen{$_}++ } map { split(' ', "$_->{RequiredBy} $_->{BoundBy}") } @level) {
       @level = grep { $_->{Job} && $_->{ActiveState} =~ /^(inactive|failed)$/ } states_of($manager, @users);

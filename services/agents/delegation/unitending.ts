@@ -26,16 +26,27 @@ sub monotonic_micros {
   my ($seconds, $nanoseconds) = unpack('l!l!', $time);
   return $seconds * 1000000 + int($nanoseconds / 1000);
 }
-sub runtime_of { return $_[0] eq '--user' ? "/run/user/$>/systemd" : '/run/systemd' }
+# A manager is "--system", "--user", or for root also "--user=UID", which is another's.
+sub stranger_of { return ($_[0] =~ /^--user=(\d+)$/)[0] // 0 }
+sub owner_of { return stranger_of($_[0]) || $> }
+sub managers_of { my %has = map { (split)[0] => 1 } @_; return sort keys %has }
+sub runtime_of { return $_[0] eq '--system' ? '/run/systemd' : '/run/user/' . owner_of($_[0]) . '/systemd' }
 sub run_of { return readlink(runtime_of($_[0]) . "/units/invocation:$_[1]") || '-' }
 # In a list, "show" quotes a name that has an escape.
 sub ask_systemd {
-  my $text = ask_by('systemctl', '--no-ask-password', @_);
+  my $text = ask_by('systemctl', $_[0], '--no-ask-password', @_[1 .. $#_]);
   return $_[1] eq 'show' ? $text =~ s{"([^"\s]+)"}{$1 =~ s/\\(.)/$1/gr}ger : $text;
 }
 sub ask_by {
-  local ($ENV{XDG_RUNTIME_DIR}, $/) = ("/run/user/$>", undef);
-  open(my $answer, '-|', 'sh', '-c', 'exec timeout -s KILL 10 "$@" 2>&1 </dev/null', 'sh', @_) or return '';
+  my ($program, $manager, @words) = @_;
+  my ($stranger, @call) = (stranger_of($manager), $program, $manager =~ s/=.*//r, @words);
+  local ($ENV{XDG_RUNTIME_DIR}, $/) = ('/run/user/' . owner_of($manager), undef);
+  if ($stranger) {
+    my $group = (lstat($ENV{XDG_RUNTIME_DIR}))[5] // return '';
+    my @variables = ('PATH=/usr/bin:/bin', "XDG_RUNTIME_DIR=$ENV{XDG_RUNTIME_DIR}");
+    unshift(@call, 'env', '-i', @variables, 'setpriv', "--reuid=$stranger", "--regid=$group", '--clear-groups');
+  }
+  open(my $answer, '-|', 'sh', '-c', 'exec timeout -s KILL 10 "$@" 2>&1 </dev/null', 'sh', @call) or return '';
   $before_answer->($answer) if $before_answer;
   my $text = <$answer> // '';
   $has_timed_out = !close($answer) && ($? == 9 || $? >> 8 == 137 || $text =~ /timed out/);
@@ -53,6 +64,13 @@ sub states_of {
   # A command is printed as it is, with its empty lines.
   my @paragraphs = split(/\n\n/, $text =~ s/^(Exec\w+=\{ path=.*? ; status=\S+ \})$/$1 =~ tr{\n}{ }r/gemsr);
   my @states = grep { $_->{Id} } map { +{ /^(\w+)=(.*)/mg } } @paragraphs;
+  # Root must not kill other processes on a user's word.
+  my $stranger = stranger_of($manager);
+  my $inside = qr{/user\@$stranger\.service/};
+  for my $state ($stranger ? @states : ()) {
+    $state->{ControlGroup} = '' if $state->{ControlGroup} !~ $inside;
+    get("/proc/$_/cgroup") =~ $inside or $_ = 0 for @$state{qw(MainPID ControlPID)};
+  }
   # systemd may forget a transient unit as soon as that has ended.
   $last_state{"$manager $_->{Id}"} = $_ for grep { $_->{LoadState} ne 'not-found' } @states;
   return @states;
@@ -174,7 +192,8 @@ sub processes_in {
 sub with_sessions {
   my %found = @_;
   my @due = grep { $_ && !$_->{is_server} && $_->{SubState} ne 'stop-post' } values %found;
-  my %is_new = map { $_ => !$found{"--system $_"} } map { s{.*/}{}r } sessions_of(processes_of_units(@due));
+  my %is_new = map { $_ => !$found{"--system $_"} } map { s{.*/}{}r }
+    grep { !m{/user\@\d+\.service/} } sessions_of(processes_of_units(@due));
   my @scopes = grep { $is_new{$_} } keys %is_new;
   return (%found, map { ("--system $_->{Id}" => $_) } @scopes ? states_of('--system', @scopes) : ());
 }
@@ -228,8 +247,8 @@ sub follow_unit {
 }
 sub order_all {
   my ($order, @keys) = @_;
-  for my $manager ('--system', '--user') {
-    my @units = map { /^$manager (.*)/ } @keys or next;
+  for my $manager (managers_of(@keys)) {
+    my @units = map { /^$manager (.*)/ } @keys;
     ask_systemd($manager, @$order, '--', @units);
   }
 }

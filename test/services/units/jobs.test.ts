@@ -646,6 +646,28 @@ test("G13: a user's task ends when systemd kills or stops the unit of the job th
   }
 });
 
+test("G13: root's job ends a user's task that it waits for, and that task's follower", async (t) => {
+  await machine.run(["sh", "-c", "id worker || useradd worker"]);
+  const uid = (await machine.run(["id", "-u", "worker"])).trim();
+  await machine.tryRun(["systemctl", "start", `user@${uid}`]);
+  if (!(await has(`/run/user/${uid}/systemd/private`))) return t.skip("no user manager");
+  const task = "[Service]\nType=oneshot\nExecStart=";
+  await machine.write("/etc/systemd/user/errand.service", `${task}${WORK}\n`);
+  await machine.write(
+    "/etc/systemd/user/prelude.service",
+    `[Unit]\nOnSuccess=errand.service\n${task}sleep 1\n`,
+  );
+  const user = `runuser -u worker -- env XDG_RUNTIME_DIR=/run/user/${uid}`;
+  for (const [unit, signal] of [
+    ["errand", "USR2"],
+    ["prelude", "TERM"],
+  ] as const) {
+    await startJob(`${user} systemctl --user start ${unit}; sleep 1000`);
+    await endJob(signal);
+    assert.equal(await works(), false);
+  }
+});
+
 test("G13: a follower with another lease, and an empty line in a command, ends with the job", async () => {
   const task = "[Service]\nType=oneshot\nExecStart=";
   const [mail, other] = [
