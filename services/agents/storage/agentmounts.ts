@@ -12,6 +12,7 @@ import { usersOfDisks } from "./diskusers.ts";
 import { BY_LOOP, inTheWay, isForReading, isWronglyReadOnly } from "./filesystem.ts";
 import { formerDisks, nameOf, noteAsMounted, noteLoop, usersOfOwnDisks } from "./formerdisks.ts";
 import { requireClearedDisk } from "./identity.ts";
+import { awaitMountsAbove } from "./latemounts.ts";
 import { listMounts, type Mount, mountsToward } from "./mounts.ts";
 import { otherGroupsOn, spareOriginals } from "./othermounts.ts";
 import { forgetMount, hasNote, notedMount, noteMount, ownMount, type Place } from "./ownmount.ts";
@@ -45,6 +46,7 @@ export function withMountsElsewhere(resource: Resource, agent: ResourceAgent): R
       (await agent.objection?.(operation)) ?? objection(resource, await look(member, operation), operation),
     async start(operation) {
       forgetMount(operation);
+      await awaitMountsAbove(mount.source, mount.at, operation);
       let seen = await look(member, operation);
       if (seen.place.disk === null && namesDisk(mount.source)) {
         // As the agent would: an earlier member may just have attached the disk.

@@ -23,7 +23,7 @@ function unmountedUnits(): string[] {
   );
 }
 
-/** Waits while systemd is about to mount something above a member's place, or at or above its source. */
+/** Waits until systemd has mounted what belongs above a member's place, or at or above its source. */
 export async function awaitMountsAbove(source: string, at: string, operation: Operation): Promise<void> {
   if (!hasSystemd() || unmountedUnits().length === 0) return;
   const end = performance.now() + GIVE_UP_AFTER * operation.timeout;
@@ -32,16 +32,33 @@ export async function awaitMountsAbove(source: string, at: string, operation: Op
     ...(await formsOf(at)).map(dirname),
     ...(/^\/(?!\/|dev\/)/.test(source) ? await formsOf(source) : []),
   ];
-  for (let isFirst = true; ; isFirst = false) {
+  const ordered = new Set<string>();
+  for (;;) {
     const units = unmountedUnits();
     const missing = paths.flatMap(andAbove).filter((place) => units.includes(mountUnitOf(place)));
-    const jobs = missing.length === 0 ? "" : await systemctl(["list-jobs", "--full", "--no-legend"]);
-    const queued: string[] = jobs.match(/\S+(?= +(re)?start )/g) ?? [];
-    const late = missing.find((place) => queued.includes(mountUnitOf(place)));
-    if (late === undefined) return;
-    const text = `systemd has yet to mount ${late}`;
-    if (performance.now() > end) throw new Error(`${text}; see what that waits for: systemctl list-jobs`);
-    if (isFirst) operation.warn(`${text}, so the start waits`);
+    const due = await firstDue(missing);
+    if (due === null) return;
+    const { place, isQueued } = due;
+    const unit = mountUnitOf(place);
+    if (!ordered.has(unit)) {
+      ordered.add(unit);
+      operation.warn(`systemd has yet to mount ${place}, so the start waits`);
+      // After a failure at boot, any unit that names a path below it would have it mounted over the member.
+      if (!isQueued) await systemctl(["start", "--no-block", "--", unit]);
+    } else if ((!isQueued || performance.now() > end) && unmountedUnits().includes(unit))
+      throw new Error(
+        `systemd has yet to mount ${place}; mount it or remove its line. See: systemctl status ${place}`,
+      );
     await wait(LOOK_MS);
   }
+}
+
+/** The first of these places that is being mounted, or that the boot should have mounted. */
+async function firstDue(places: readonly string[]) {
+  for (const place of places) {
+    const shown = await systemctl(["show", "--property=Job,WantedBy,RequiredBy", "--", mountUnitOf(place)]);
+    const isQueued = /^Job=\d/m.test(shown);
+    if (isQueued || /\.target\b/.test(shown)) return { place, isQueued };
+  }
+  return null;
 }
