@@ -94,7 +94,15 @@ export async function refuseLaunched(asked: Asked, watched: Watched): Promise<st
           containersOfOthers(filesOf(runtimeDirectory, spec.name).containers),
         );
       const atOnce = await workOf(server, watched, since);
-      const order = { launcher: server, services, member: spec.name, runtimeDirectory, since };
+      // A step of the text is known before its call, and a refusal would leave that call unjudged.
+      const meanwhile = atOnce.length > 0 ? (asked.get(server)?.services ?? []) : [];
+      const order = {
+        launcher: server,
+        services: [...services, ...meanwhile],
+        member: spec.name,
+        runtimeDirectory,
+        since,
+      };
       const ordered = await workOfOrder(order, atOnce.length > 0 ? 1 : RETRY_LOOKS);
       const refusal = refusalOf(server, "a program") + (isUnread ? UNREAD : "");
       if (atOnce.length > 0) return [{ ...ordered, refusal, processes: atOnce }];
@@ -106,7 +114,8 @@ export async function refuseLaunched(asked: Asked, watched: Watched): Promise<st
   try {
     const processes = found.flat().flatMap((each) => each.processes);
     const servers = found.flat().flatMap((each) => each.servers ?? []);
-    watched.leftWork.record(spec.name, { refusal, processes, servers });
+    const units = found.flat().flatMap((each) => each.units ?? []);
+    watched.leftWork.record(spec.name, { refusal, processes, servers, units });
   } catch (error) {
     watched.warn(`the next daemon would not know of its work outside the guard: ${messageOf(error)}`);
   }

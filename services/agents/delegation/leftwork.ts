@@ -6,6 +6,7 @@ import { ResourceError } from "../../resources.ts";
 import { bootId } from "../storage/kernelfiles.ts";
 import { stillRuns } from "./launchers.ts";
 import { type OrderedWork, wantsUp } from "./supervised.ts";
+import { atWorkAmong, userUnitAt } from "./userunits.ts";
 
 const SUFFIX = ".launched";
 
@@ -46,7 +47,7 @@ export class LeftWork {
   }
 
   /** Throws a ResourceError while one of the processes runs or would begin again, and otherwise forgets them. */
-  verifyEnded(name: string): void {
+  async verifyEnded(name: string): Promise<void> {
     const work = this.#byMember.get(name);
     if (work === undefined) return;
     const wanted = (work.servers ?? [])
@@ -55,6 +56,15 @@ export class LeftWork {
     if (wanted.length > 0)
       throw new ResourceError(
         `${work.refusal}. Have its supervisor take ${wanted.join(", ")} down`,
+        "found-active",
+      );
+    const units = [...(work.units ?? []), ...work.processes.flatMap(({ cgroup }) => userUnitAt(cgroup))];
+    const stops = (await atWorkAmong(units)).map(
+      ({ uid, unit }) => `systemctl --user -M ${uid}@ stop ${unit}`,
+    );
+    if (stops.length > 0)
+      throw new ResourceError(
+        `${work.refusal}. End that work: ${[...new Set(stops)].join("; ")}`,
         "found-active",
       );
     const left = work.processes.filter(stillRuns).map(({ program, pid }) => `${program} (pid ${pid})`);

@@ -17,6 +17,7 @@ import {
   stillRuns,
 } from "./launchers.ts";
 import { textWithin } from "./texts.ts";
+import { refuseUserUnits, type UserUnit } from "./userunits.ts";
 
 const LASTS_MS: Millis = 1200;
 /** The dates of files lag by this much. */
@@ -38,10 +39,15 @@ export interface OrderedWork {
   readonly processes: readonly Placed[];
   /** runit and its kin have a server for each service. */
   readonly servers?: readonly (Placed & { readonly folder: string })[];
+  readonly units?: readonly UserUnit[];
 }
 
 /** The services that a call tells its supervisor to keep running. Pure. */
 export function servicesOrderedBy(call: readonly string[]): string[] {
+  if (basename(call[0]!) === "systemctl") {
+    const verb = call.findIndex((word) => /^(start|(reload-or-)?restart|(re)?enable)$/.test(word));
+    return verb < 0 ? [] : call.slice(verb + 1).filter((word) => !/^-|^$|@(\.\w+)?$/.test(word));
+  }
   const order = call[0]!.endsWith("svc") ? /^-\w*u/i : /^((force-)?(re)?start|up?)$/;
   const verb = call.findIndex((word) => order.test(word));
   const mayStartAny =
@@ -102,6 +108,10 @@ async function workOfPipes(
  */
 export async function workOfOrder(order: Order, looks: number): Promise<OrderedWork | null> {
   const { launcher, services, member, runtimeDirectory, since } = order;
+  if (launcher.name === "systemctl") {
+    const units = await refuseUserUnits(services, since);
+    return units.length === 0 ? null : { processes: [], units };
+  }
   if (!launcher.isSupervisor) return null;
   const all = await allProcesses(runtimeDirectory);
   const isForeign = (each: Placed): boolean =>

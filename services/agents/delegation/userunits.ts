@@ -1,0 +1,114 @@
+/** What a member has asked of a user's own systemd. Its processes show too little: they come late, or again (G14). */
+
+import { execFile } from "node:child_process";
+import { lstatSync } from "node:fs";
+import { promisify } from "node:util";
+import type { Millis } from "../../../consensus/core/types.ts";
+import { bootNow } from "../../../network/kernel/clock.ts";
+import { namesIn } from "../storage/kernelfiles.ts";
+import { monotonicNow } from "../unit.ts";
+
+const ASK_MS = 10_000;
+const STOP_MS = 30_000;
+const PULLS = ["Requires", "Wants", "BindsTo", "Upholds"];
+const SHOWN = [
+  "Id",
+  "ActiveState",
+  "Job",
+  "Type",
+  "UnitFileState",
+  "InactiveExitTimestampMonotonic",
+  ...PULLS,
+];
+/** What the manager starts for itself. */
+const BASIC = /^(basic|default|sockets|timers|paths)\.target$|^dbus\b|\.(slice|mount|device)$/;
+
+export interface UserUnit {
+  readonly uid: number;
+  readonly unit: string;
+}
+
+type State = Readonly<Record<string, string | undefined>>;
+
+/** Null if that manager does not run. */
+async function order(uid: number, args: readonly string[], timeout = ASK_MS): Promise<string | null> {
+  const runtime = `/run/user/${uid}`;
+  const socket = lstatSync(`${runtime}/systemd/private`, { throwIfNoEntry: false });
+  if (socket === undefined) return null;
+  const env = { PATH: "/usr/bin:/bin", XDG_RUNTIME_DIR: runtime };
+  const options = {
+    uid,
+    gid: lstatSync(runtime).gid,
+    env,
+    cwd: "/",
+    timeout,
+    killSignal: "SIGKILL",
+  } as const;
+  return (await promisify(execFile)("systemctl", ["--user", ...args], options)).stdout;
+}
+
+async function statesOf(uid: number, units: readonly string[]): Promise<State[]> {
+  const shown = (await order(uid, ["show", `--property=${SHOWN}`, "--", ...units])) ?? "";
+  const fieldsOf = (text: string) =>
+    [...text.matchAll(/^(\w+)=(.*)/gm)].map(([, key, value]) => [key, value]);
+  return shown.split("\n\n").flatMap((text) => (text === "" ? [] : Object.fromEntries(fieldsOf(text))));
+}
+
+const isAtWork = ({ ActiveState = "", Job }: State): boolean =>
+  !!Job || !/^(inactive|failed)$/.test(ActiveState);
+
+/** Those units come first. */
+async function withPulled(uid: number, units: readonly string[]): Promise<[named: State[], pulled: State[]]> {
+  const [named, pulled, seen] = [await statesOf(uid, units), [] as State[], new Set(units)];
+  for (let level = named; level.length > 0; pulled.push(...level)) {
+    // systemctl quotes a name that has a backslash.
+    const names = level.flatMap((state) => PULLS.flatMap((key) => state[key]?.match(/[^\s"]+/g) ?? []));
+    const next = [...new Set(names.map((name) => name.replaceAll("\\\\", "\\")))].filter(
+      (name) => !seen.has(name) && !BASIC.test(name),
+    );
+    for (const name of next) seen.add(name);
+    level = next.length === 0 ? [] : await statesOf(uid, next);
+  }
+  return [named, pulled];
+}
+
+/**
+ * Stops the servers and triggers that an order for these units has started since then, in any user's manager. Returns
+ * them with those that are named, disabled and older, which stay as a system's unit does.
+ */
+export async function refuseUserUnits(units: readonly string[], since: Millis): Promise<UserUnit[]> {
+  const from = 1000 * (monotonicNow() - (bootNow() - since));
+  const lasts = (state: State): boolean =>
+    isAtWork(state) && state.Type !== "oneshot" && /\.(service|timer|socket|path)$/.test(state.Id ?? "");
+  const isNew = (state: State): boolean =>
+    Number(state.InactiveExitTimestampMonotonic) >= from ||
+    /^(inactive|failed)$/.test(state.ActiveState ?? "");
+  const ofUser = async (uid: number): Promise<UserUnit[]> => {
+    const [named, pulled] = await withPulled(uid, units);
+    const begun = [...named, ...pulled].filter((state) => lasts(state) && isNew(state));
+    const disabled = named.filter((state) => lasts(state) && state.UnitFileState === "disabled");
+    const names = begun.map(({ Id }) => Id!);
+    // The member's stop fails for what outlasts this.
+    if (names.length > 0) await order(uid, ["stop", "--", ...names], STOP_MS).catch(() => {});
+    return [...new Set([...begun, ...disabled])].map(({ Id }) => ({ uid, unit: Id! }));
+  };
+  const users = units.length === 0 ? [] : namesIn("/run/user").filter((name) => /^\d+$/.test(name));
+  return (await Promise.all(users.map((uid) => ofUser(Number(uid)).catch(() => [])))).flat();
+}
+
+/** The user's service in which a process runs, if any. Pure. */
+export function userUnitAt(cgroup: string): UserUnit[] {
+  const [, uid, unit] = /\/user@(\d+)\.service\/(?:[^/]+\.slice\/)*([^/]+\.service)/.exec(cgroup) ?? [];
+  return unit === undefined ? [] : [{ uid: Number(uid), unit }];
+}
+
+/** Those that run, or will. So does one whose manager runs and gives no answer. */
+export async function atWorkAmong(units: readonly UserUnit[]): Promise<UserUnit[]> {
+  const works = ({ uid, unit }: UserUnit): Promise<boolean> =>
+    statesOf(uid, [unit]).then(
+      (states) => states.some(isAtWork),
+      (error) => error.killed === true,
+    );
+  const answers = await Promise.all(units.map(works));
+  return units.filter((_, i) => answers[i]);
+}
