@@ -14,7 +14,7 @@ export interface Outgoing {
   held: Held[];
   /** Null while no heartbeat is about to leave. */
   piggybacked: Piggybacked[] | null;
-  /** No request can reach such a leader. Its rounds must fail with its streams, so that it steps down. */
+  /** No request can reach the leader. Rounds and answers must then fail with the streams, so that it steps down. */
   isCutOff: boolean;
 }
 export const newOutgoing = (): Outgoing => ({ held: [], piggybacked: null, isCutOff: false });

@@ -19,10 +19,26 @@ export function mayPiggyback(message: Message, lastIndex: LogIndex): boolean {
   return message.prevIndex === lastIndex && message.commit === lastIndex;
 }
 
-/** Whether a leader has no streams to a majority. In a pair, the other node could not lead either. */
-export const isCutOff = (configuration: Configuration, unreached: readonly NodeId[]): boolean =>
-  configuration.voters.length > 2 &&
-  quorumValue(configuration, (voter) => Number(!unreached.includes(voter))) === 0;
+/** Of the nodes whose heartbeats arrive: whether a peer stream from this node comes about. */
+export type Streams = ReadonlyMap<NodeId, boolean>;
+
+/**
+ * Whether this node leads without streams to a majority, or has them to a majority and none to its leader. In a pair,
+ * the other node could not lead either.
+ */
+export function isCutOff(
+  configuration: Configuration,
+  self: NodeId,
+  leader: NodeId | null,
+  streams: Streams,
+): boolean {
+  if (leader === null || configuration.voters.length <= 2) return false;
+  const isMajority = (counts: (voter: NodeId) => boolean): boolean =>
+    quorumValue(configuration, (voter) => Number(voter === self || counts(voter))) === 1;
+  return leader === self
+    ? !isMajority((voter) => streams.get(voter) !== false)
+    : streams.get(leader) === false && isMajority((voter) => streams.get(voter) === true);
+}
 
 /** The queued round if it is the same for every recipient of the heartbeat, or null. */
 export function commonRound(piggybacked: readonly Piggybacked[], to: readonly NodeId[]): IdleRound | null {

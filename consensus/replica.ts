@@ -32,7 +32,7 @@ import { takeRemaining } from "./outgoing.ts";
 import type { OwnSession } from "./ownsession.ts";
 import type { PairDriver } from "./pairdriver.ts";
 import { createParts } from "./parts.ts";
-import { answerMessage, isCutOff, roundMessage } from "./piggyback.ts";
+import { answerMessage, isCutOff, roundMessage, type Streams } from "./piggyback.ts";
 import type { Requests } from "./requests.ts";
 import { heardOf, isEchoing, newestOf, type PeerLiveness } from "./sessions/liveness.ts";
 import { count, startTerm } from "./sessions/silence.ts";
@@ -151,9 +151,9 @@ export class Replica {
   readsAsOff(): void {
     this.pairDriver.readsAsOff();
   }
-  /** The nodes whose heartbeats arrive while no peer stream to them comes about. */
-  set unreached(nodes: readonly NodeId[]) {
-    this.state.outgoing.isCutOff = this.role === "leader" && isCutOff(this.core.configuration, nodes);
+  set streams(streams: Streams) {
+    const { configuration, options, leader } = this.core;
+    this.state.outgoing.isCutOff = isCutOff(configuration, options.self, leader, streams);
   }
   set awaitsOwnReading(isOverdue: boolean) {
     this.pairDriver.awaitsOwnReading = isOverdue;

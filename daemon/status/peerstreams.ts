@@ -20,7 +20,8 @@ const LOOK_MS = 2000;
 export function watchStreams(parts: NodeParts): () => void {
   const timer = setInterval(() => {
     const names = parts.replica.ledger.document?.nodes.map(({ name }) => name) ?? [];
-    parts.replica.unreached = names.filter((name) => streamFailureOf(parts, name) !== null);
+    const heard = names.filter((name) => isHeard(parts, name));
+    parts.replica.streams = new Map(heard.map((name) => [name, streamFailureOf(parts, name) === null]));
   }, LOOK_MS).unref();
   return () => clearInterval(timer);
 }

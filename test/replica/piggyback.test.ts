@@ -66,7 +66,7 @@ class Trio {
   beats = 0;
   losesBeats = false;
   behindFirewall: Replica | undefined;
-  private readonly replicas = new Map<NodeId, Replica>();
+  readonly replicas = new Map<NodeId, Replica>();
   private wire: { readonly to: NodeId; readonly event: ReplicaEvent }[] = [];
 
   constructor() {
@@ -164,10 +164,27 @@ test("a leader that has no streams to a majority gives way, although its heartbe
   const before = trio.leader!;
   const others = voters.filter((voter) => voter !== before.leader);
   trio.behindFirewall = before;
-  before.unreached = others.slice(1);
+  before.streams = new Map(others.map((voter, i) => [voter, i === 0]));
   trio.live(10 * timing.electionMax);
   assert.equal(trio.leader, before, "one peer is enough");
-  before.unreached = others;
+  before.streams = new Map(others.map((voter) => [voter, false]));
   trio.live(10 * timing.electionMax);
+  assert.ok(others.some((voter) => voter === trio.leader?.leader));
+});
+
+test("so does one to which a majority has no streams, but a follower that it needs goes on answering", () => {
+  const trio = new Trio();
+  trio.live(2000);
+  const before = trio.leader!;
+  const others = voters.filter((voter) => voter !== before.leader);
+  const tell = (heard: readonly NodeId[]): void => {
+    for (const voter of others)
+      trio.replicas.get(voter)!.streams = new Map(heard.map((each) => [each, others.includes(each)]));
+    trio.live(10 * timing.electionMax);
+  };
+  trio.behindFirewall = before;
+  tell([before.leader!]);
+  assert.equal(trio.leader, before);
+  tell(voters);
   assert.ok(others.some((voter) => voter === trio.leader?.leader));
 });

@@ -19,6 +19,8 @@ import { guestServerAskedBy } from "./guests.ts";
 import { LAUNCH_MS } from "./launchedwork.ts";
 import { launcherAskedBy } from "./launchers.ts";
 import type { Trial } from "./resource.ts";
+import { servicesOrderedBy } from "./supervised.ts";
+import { atWorkAmong, nameOfUserUnit, stopUserUnits, userUnitNamed, userUnitsOrdered } from "./userunits.ts";
 
 const makesUnit = ([program = ""]: readonly string[]): boolean => program.endsWith("systemd-run");
 
@@ -33,6 +35,10 @@ export const requestsNoted = (name: string) => noting.get(name);
 async function newUnitsOf(call: readonly string[], before: UnitRuns, since: Millis): Promise<string[]> {
   if (!hasSystemd()) return [];
   await wait(LAUNCH_MS);
+  if (launcherAskedBy(call.join(" "))?.name === "systemctl") {
+    const ordered = await userUnitsOrdered(servicesOrderedBy(call), bootNow() - (monotonicNow() - since));
+    return ordered.filter(({ isEnabled }) => !isEnabled).map(nameOfUserUnit);
+  }
   if (makesUnit(call)) {
     const made = (await unitsBegunSince(before)).filter(
       (each) => each.isTransient && asksFor(call.join(" "), each),
@@ -90,6 +96,13 @@ export async function usersOf(unit: string): Promise<string[]> {
 
 /** Stops those that still run, unless the machine has a use of its own for them. Returns their names. */
 export async function stopLeftUnits(asked: readonly string[], timeout: Millis): Promise<string[]> {
+  const ofUsers = await atWorkAmong(asked.flatMap(userUnitNamed));
+  await stopUserUnits(ofUsers, timeout);
+  const ofSystem = asked.filter((unit) => userUnitNamed(unit).length === 0);
+  return [...ofUsers.map(nameOfUserUnit), ...(await stopSystemUnits(ofSystem, timeout))];
+}
+
+async function stopSystemUnits(asked: readonly string[], timeout: Millis): Promise<string[]> {
   const others = asked.filter((unit) => !hasOwnGuard(unit));
   if (others.length === 0) return [];
   let left = [...(await unitStates(others))].flatMap(([unit, state]) =>

@@ -154,7 +154,7 @@ export async function suspectsOfStart(trial: Trial): Promise<Suspects> {
 
 /** A supervisor may need several tries, so a second start would not show whose its service is. */
 async function orderedSupervisor(
-  { name: member, runtimeDirectory }: Trial,
+  { name: member, runtimeDirectory, reliesOnGuard }: Trial,
   calls: readonly (readonly string[])[],
   since: Millis,
 ): Promise<Launcher | undefined> {
@@ -166,6 +166,7 @@ async function orderedSupervisor(
       member,
       runtimeDirectory,
       since,
+      isAllowed: !reliesOnGuard,
     };
     if (order && (await workOfOrder(order, 1)) !== null) return launcher;
   }

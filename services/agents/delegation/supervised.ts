@@ -17,7 +17,7 @@ import {
   stillRuns,
 } from "./launchers.ts";
 import { textWithin } from "./texts.ts";
-import { refuseUserUnits, type UserUnit } from "./userunits.ts";
+import { stopUserUnits, type UserUnit, userUnitsOrdered } from "./userunits.ts";
 
 const LASTS_MS: Millis = 1200;
 /** The dates of files lag by this much. */
@@ -33,6 +33,8 @@ export interface Order {
   readonly member: string;
   readonly runtimeDirectory: string;
   readonly since: Millis;
+  /** No takeover relies on the member's guard. */
+  readonly isAllowed?: boolean;
 }
 
 export interface OrderedWork {
@@ -109,7 +111,9 @@ async function workOfPipes(
 export async function workOfOrder(order: Order, looks: number): Promise<OrderedWork | null> {
   const { launcher, services, member, runtimeDirectory, since } = order;
   if (launcher.name === "systemctl") {
-    const units = await refuseUserUnits(services, since);
+    const units = await userUnitsOrdered(services, since);
+    // The member's stop fails for what outlasts this.
+    if (!order.isAllowed) await stopUserUnits(units.filter(({ isNew }) => isNew)).catch(() => {});
     return units.length === 0 ? null : { processes: [], units };
   }
   if (!launcher.isSupervisor) return null;

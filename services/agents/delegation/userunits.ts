@@ -73,27 +73,44 @@ async function withPulled(uid: number, units: readonly string[]): Promise<[named
 }
 
 /**
- * Stops the servers and triggers that an order for these units has started since then, in any user's manager. Returns
- * them with those that are named, disabled and older, which stay as a system's unit does.
+ * The servers and triggers that an order for these units has started since then, in any user's manager. Those that are
+ * named and disabled count even if they are older.
  */
-export async function refuseUserUnits(units: readonly string[], since: Millis): Promise<UserUnit[]> {
+export async function userUnitsOrdered(
+  units: readonly string[],
+  since: Millis,
+): Promise<(UserUnit & { isNew: boolean; isEnabled: boolean })[]> {
   const from = 1000 * (monotonicNow() - (bootNow() - since));
   const lasts = (state: State): boolean =>
     isAtWork(state) && state.Type !== "oneshot" && /\.(service|timer|socket|path)$/.test(state.Id ?? "");
   const isNew = (state: State): boolean =>
     Number(state.InactiveExitTimestampMonotonic) >= from ||
     /^(inactive|failed)$/.test(state.ActiveState ?? "");
-  const ofUser = async (uid: number): Promise<UserUnit[]> => {
+  const ofUser = async (uid: number) => {
     const [named, pulled] = await withPulled(uid, units);
     const begun = [...named, ...pulled].filter((state) => lasts(state) && isNew(state));
     const disabled = named.filter((state) => lasts(state) && state.UnitFileState === "disabled");
-    const names = begun.map(({ Id }) => Id!);
-    // The member's stop fails for what outlasts this.
-    if (names.length > 0) await order(uid, ["stop", "--", ...names], STOP_MS).catch(() => {});
-    return [...new Set([...begun, ...disabled])].map(({ Id }) => ({ uid, unit: Id! }));
+    return [...new Set([...begun, ...disabled])].map((state) => ({
+      uid,
+      unit: state.Id!,
+      isNew: isNew(state),
+      isEnabled: state.UnitFileState === "enabled",
+    }));
   };
   const users = units.length === 0 ? [] : namesIn("/run/user").filter((name) => /^\d+$/.test(name));
   return (await Promise.all(users.map((uid) => ofUser(Number(uid)).catch(() => [])))).flat();
+}
+
+export async function stopUserUnits(units: readonly UserUnit[], timeout: Millis = STOP_MS): Promise<void> {
+  await Promise.all(units.map(({ uid, unit }) => order(uid, ["stop", "--", unit], timeout)));
+}
+
+/** As it stands in a list beside the system's units, whose names have no slash. */
+export const nameOfUserUnit = ({ uid, unit }: UserUnit): string => `user@${uid}/${unit}`;
+
+export function userUnitNamed(name: string): UserUnit[] {
+  const [, uid, unit] = /^user@(\d+)\/(.*)/.exec(name) ?? [];
+  return unit === undefined ? [] : [{ uid: Number(uid), unit }];
 }
 
 /** The user's service in which a process runs, if any. Pure. */

@@ -267,4 +267,14 @@ test("G14: a user's service that comes late, or by a timer, is stopped and its m
     );
     assert.equal((await driver.ask("stop")).value, null);
   }
+  const [start, ...rest] = MARKING;
+  const driver = newDriver();
+  const stateOf = async () => (await machine.tryRun(["sh", "-c", `${ofUser} is-active tardy`])).stdout;
+  assert.equal(
+    (await driver.ask("start", await script(`${ofUser} start tardy; ${start}`, ...rest, "hard"))).value,
+    null,
+  );
+  assert.match(await stateOf(), /^active/, "with hard proofs, it runs until the member's stop");
+  await driver.ask("stop");
+  assert.match(await stateOf(), /^inactive/);
 });
