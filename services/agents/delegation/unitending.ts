@@ -37,11 +37,18 @@ sub ask_systemd {
   my $text = ask_by('systemctl', $_[0], '--no-ask-password', @_[1 .. $#_]);
   return $_[1] eq 'show' ? $text =~ s{"([^"\s]+)"}{$1 =~ s/\\(.)/$1/gr}ger : $text;
 }
+# ProtectHome= hides the user's socket, and CapabilityBoundingSet= may forbid the change. The way around is slower.
+sub may_become {
+  my ($SETGID_AND_SETUID, $caps) = (0xc0, get('/proc/self/status') =~ /^CapEff:\s*\w*(\w\w)$/m);
+  return (hex($caps) & $SETGID_AND_SETUID) == $SETGID_AND_SETUID
+    && (-e "/run/user/$_[0]/systemd" || !-e "/run/systemd/users/$_[0]");
+}
 sub ask_by {
   my ($program, $manager, @words) = @_;
   my ($stranger, @call) = (stranger_of($manager), $program, $manager =~ s/=.*//r, @words);
   local ($ENV{XDG_RUNTIME_DIR}, $/) = ('/run/user/' . owner_of($manager), undef);
-  if ($stranger) {
+  if ($stranger && !may_become($stranger)) { splice(@call, 2, 0, "--machine=$stranger\@.host") }
+  elsif ($stranger) {
     my $group = (lstat($ENV{XDG_RUNTIME_DIR}))[5] // return '';
     my @variables = ('PATH=/usr/bin:/bin', "XDG_RUNTIME_DIR=$ENV{XDG_RUNTIME_DIR}");
     unshift(@call, 'env', '-i', @variables, 'setpriv', "--reuid=$stranger", "--regid=$group", '--clear-groups');

@@ -12,7 +12,7 @@ import { usersOfDisks } from "./diskusers.ts";
 import { BY_LOOP, inTheWay, isForReading, isWronglyReadOnly } from "./filesystem.ts";
 import { formerDisks, nameOf, noteAsMounted, noteLoop, usersOfOwnDisks } from "./formerdisks.ts";
 import { requireClearedDisk } from "./identity.ts";
-import { awaitMountsAbove } from "./latemounts.ts";
+import { awaitMountsAbove, whyMountIsMissed } from "./latemounts.ts";
 import { listMounts, type Mount, mountsToward } from "./mounts.ts";
 import { otherGroupsOn, spareOriginals } from "./othermounts.ts";
 import { forgetMount, hasNote, notedMount, noteMount, ownMount, type Place } from "./ownmount.ts";
@@ -43,7 +43,9 @@ export function withMountsElsewhere(resource: Resource, agent: ResourceAgent): R
   return withShutdownOrder(mount.at, {
     ...agent,
     objection: async (operation) =>
-      (await agent.objection?.(operation)) ?? objection(resource, await look(member, operation), operation),
+      (await agent.objection?.(operation)) ??
+      (await objection(resource, await look(member, operation), operation)) ??
+      whyMountIsMissed(mount.source, mount.at, operation),
     async start(operation) {
       forgetMount(operation);
       await awaitMountsAbove(mount.source, mount.at, operation);

@@ -23,7 +23,7 @@ import {
   usersOfOwnDisks,
 } from "./formerdisks.ts";
 import { requireClearedDisk } from "./identity.ts";
-import { awaitMountsAbove } from "./latemounts.ts";
+import { awaitMountsAbove, whyMountIsMissed } from "./latemounts.ts";
 import { isWithin, listMounts, type Mount, mountsToward, withMountsOn } from "./mounts.ts";
 import { otherGroupsOn, spareOriginals } from "./othermounts.ts";
 import { forgetMount, notedMount, noteMount, ownMount, type Place, showsWhatIsAsked } from "./ownmount.ts";
@@ -82,7 +82,8 @@ export function filesystemAgent(resource: Resource): ResourceAgent {
       const other = listMounts().find(({ at }) => at === place.at);
       const isForeign = other !== undefined && !(await ownMount(resource, place, operation, false));
       const setting = await ruleOutOtherMounts(resource, place, operation);
-      return setting ?? (isForeign ? inTheWay(other) : null);
+      const missed = () => whyMountIsMissed(resource.subject, resource.parameters.at ?? "", operation);
+      return setting ?? (isForeign ? inTheWay(other) : await missed());
     },
   });
 }

@@ -9,6 +9,7 @@ import { listMounts } from "./mounts.ts";
 import { mountUnitOf } from "./shutdownorder.ts";
 
 const UNIT_FOLDERS = ["/run/systemd/generator", "/etc/systemd/system", "/run/systemd/system"];
+const SHOWN = "Job,ActiveState,WantedBy,RequiredBy,DropInPaths";
 const LOOK_MS = 250;
 /** Of the start's time. The rest is for the mount itself. */
 const GIVE_UP_AFTER = 0.75;
@@ -23,42 +24,46 @@ function unmountedUnits(): string[] {
   );
 }
 
-/** Waits until systemd has mounted what belongs above a member's place, or at or above its source. */
-export async function awaitMountsAbove(source: string, at: string, operation: Operation): Promise<void> {
-  if (!hasSystemd() || unmountedUnits().length === 0) return;
-  const end = performance.now() + GIVE_UP_AFTER * operation.timeout;
-  const formsOf = async (path: string) => [resolve(path), await mountPointOf(path, operation.run)];
+/** The first that is queued, or that the boot has missed: above a member's place, or at or above its source. */
+async function firstDue(source: string, at: string, { run }: Operation) {
+  if (!hasSystemd() || unmountedUnits().length === 0) return null;
+  const formsOf = async (path: string) => [resolve(path), await mountPointOf(path, run)];
   const paths = [
     ...(await formsOf(at)).map(dirname),
     ...(/^\/(?!\/|dev\/)/.test(source) ? await formsOf(source) : []),
   ];
-  const ordered = new Set<string>();
-  for (;;) {
-    const units = unmountedUnits();
-    const missing = paths.flatMap(andAbove).filter((place) => units.includes(mountUnitOf(place)));
-    const due = await firstDue(missing);
-    if (due === null) return;
-    const { place, isQueued } = due;
-    const unit = mountUnitOf(place);
-    if (!ordered.has(unit)) {
-      ordered.add(unit);
-      operation.warn(`systemd has yet to mount ${place}, so the start waits`);
-      // After a failure at boot, any unit that names a path below it would have it mounted over the member.
-      if (!isQueued) await systemctl(["start", "--no-block", "--", unit]);
-    } else if ((!isQueued || performance.now() > end) && unmountedUnits().includes(unit))
-      throw new Error(
-        `systemd has yet to mount ${place}; mount it or remove its line. See: systemctl status ${place}`,
-      );
-    await wait(LOOK_MS);
-  }
-}
-
-/** The first of these places that is being mounted, or that the boot should have mounted. */
-async function firstDue(places: readonly string[]) {
-  for (const place of places) {
-    const shown = await systemctl(["show", "--property=Job,WantedBy,RequiredBy", "--", mountUnitOf(place)]);
+  const units = unmountedUnits();
+  for (const place of new Set(paths.flatMap(andAbove).filter((each) => units.includes(mountUnitOf(each))))) {
+    const shown = await systemctl(["show", `--property=${SHOWN}`, "--", mountUnitOf(place)]);
     const isQueued = /^Job=\d/m.test(shown);
-    if (isQueued || /\.target\b/.test(shown)) return { place, isQueued };
+    // A member mounts a place that has such a drop-in.
+    const isMissed = /By=.*\.target\b/.test(shown) && !/^ActiveState=active$|zz-leasehold/m.test(shown);
+    if (isQueued || isMissed) return { place, isQueued };
   }
   return null;
+}
+
+const describe = (place: string): string =>
+  `systemd has yet to mount ${place}; mount it or remove its line, and see: systemctl status ${place}`;
+
+/** Any unit that names a path below such a mount would have it mounted over the member. */
+export async function whyMountIsMissed(
+  source: string,
+  at: string,
+  operation: Operation,
+): Promise<string | null> {
+  const due = await firstDue(source, at, operation);
+  return due === null || due.isQueued ? null : describe(due.place);
+}
+
+/** Waits for those that are queued, and throws for the others. */
+export async function awaitMountsAbove(source: string, at: string, operation: Operation): Promise<void> {
+  const end = performance.now() + GIVE_UP_AFTER * operation.timeout;
+  for (let isFirst = true; ; isFirst = false) {
+    const due = await firstDue(source, at, operation);
+    if (due === null) return;
+    if (!due.isQueued || performance.now() > end) throw new Error(describe(due.place));
+    if (isFirst) operation.warn(`systemd has yet to mount ${due.place}, so the start waits`);
+    await wait(LOOK_MS);
+  }
 }

@@ -112,6 +112,12 @@ async function endJob(signal: string): Promise<void> {
     async () => (await machine.tryRun(["pgrep", "-f", "supervising"])).status !== 0,
   );
   await until("the end of its unit", async () => !(await has("/run/systemd/transient/waiter.service")));
+  // systemd may kill the guard's parent, and the guard then outlives the unit.
+  if (signal === "KILL")
+    await until(
+      "the guard's end",
+      async () => (await machine.tryRun(["pgrep", "-x", "job-guard"])).status !== 0,
+    );
 }
 
 const install = (name: string, type: string) =>
@@ -536,7 +542,8 @@ import { runWithLease } from "${built}/cli/leaserun.js";
 const path = "/run/silent-" + process.pid;
 await new Promise((done) => createServer().listen(path, done));
 process.on("unhandledRejection", () => {}).on("SIGTERM", () => process.exit());
-void runWithLease({ name: process.argv[2], target: "unix:" + path, credentials: null, command: ["true"] });
+const run = { name: process.argv[2], wait: 1e6, command: ["true"] };
+void runWithLease({ ...run, target: "unix:" + path, credentials: null });
 `;
 
 test("a follower that asks for the job's lease is neither awaited nor ended", async (t) => {

@@ -174,13 +174,13 @@ test("X5: a start waits for a mount above its place that systemd has queued", as
   t.after(() => machine.run(["systemctl", "stop", "srv-late.mount", "checking"]));
   const run = `async ([program, ...args]) =>
     ({ status: 0, output: String(require("child_process").execFileSync(program, args)) })`;
-  const waitFor = (source: string, at: string, timeout = 1000) =>
+  const waitFor = (source: string, at: string) =>
     machine.run([
       process.execPath,
       "-e",
       `const run = ${run};
       import("${built}/services/agents/storage/latemounts.js")
-        .then((late) => late.awaitMountsAbove("${source}", "${at}", { timeout: ${timeout}, warn() {}, run }))
+        .then((late) => late.awaitMountsAbove("${source}", "${at}", { timeout: 1000, warn() {}, run }))
         .then(() => "free", String).then(console.log)`,
     ]);
   await machine.run(["ln", "-s", "late/db", "/srv/linked"]);
@@ -189,10 +189,12 @@ test("X5: a start waits for a mount above its place that systemd has queued", as
   assert.match(await waitFor("LABEL=db", "/srv/later"), /^free/);
   await machine.write("/etc/systemd/system/checking.service", "[Service]\nType=oneshot\nExecStart=true\n");
   await machine.run(["sh", "-c", "systemctl stop srv-late.mount checking; systemctl daemon-reload"]);
-  assert.match(await waitFor("LABEL=db", "/srv/late/db", 20_000), /^free/);
-  assert.match(
-    await machine.run(["findmnt", "/srv/late"]),
-    /tmpfs/,
-    "a mount that has failed is tried again",
-  );
+  const group = groupWith("{filesystem: tmpfs, type: tmpfs, at: /srv/late/db}");
+  assert.ok(group.members[0]?.type === "resource");
+  const spec = resourceSpecOf(group, group.members[0], 0);
+  const objection = async () => JSON.stringify((await newDriver().ask("probe", { spec })).value);
+  assert.match(await objection(), /yet to mount \/srv\/late;/, "the boot has missed it");
+  await machine.run(["systemctl", "start", "srv-late.mount"]);
+  assert.equal(await objection(), "null");
+  assert.match(await waitFor("LABEL=db", "/srv/late/db"), /^free/);
 });
