@@ -8,7 +8,13 @@ import { namesIn } from "./kernelfiles.ts";
 import { listMounts } from "./mounts.ts";
 import { mountUnitOf } from "./shutdownorder.ts";
 
-const UNIT_FOLDERS = ["/run/systemd/generator", "/etc/systemd/system", "/run/systemd/system"];
+const UNIT_FOLDERS = [
+  ...["/etc", "/run", "/usr/local/lib", "/usr/lib", "/lib"].map((top) => `${top}/systemd/system`),
+  ...["/etc", "/run"].flatMap((top) => [`${top}/systemd/system.control`, `${top}/systemd/system.attached`]),
+  ...["generator", "generator.early", "generator.late", "transient"].map((name) => `/run/systemd/${name}`),
+];
+/** systemd brings units for these, and no member lives there. */
+const OF_KERNEL = /^(dev|proc|sys)-/;
 const SHOWN = "Job,ActiveState,WantedBy,RequiredBy,DropInPaths";
 const LOOK_MS = 250;
 /** Of the start's time. The rest is for the mount itself. */
@@ -20,7 +26,7 @@ const andAbove = (path: string): string[] => (path === "/" ? [] : [path, ...andA
 function unmountedUnits(): string[] {
   const mounted = listMounts().map(({ at }) => mountUnitOf(at));
   return UNIT_FOLDERS.flatMap((folder) => namesIn(folder)).filter(
-    (unit) => /[^-]\.mount$/.test(unit) && !mounted.includes(unit),
+    (unit) => /[^-]\.mount$/.test(unit) && !OF_KERNEL.test(unit) && !mounted.includes(unit),
   );
 }
 
