@@ -15,7 +15,8 @@ const UNIT_FOLDERS = [
 ];
 /** systemd brings units for these, and no member lives there. */
 const OF_KERNEL = /^(dev|proc|sys)-/;
-const SHOWN = "Job,ActiveState,WantedBy,RequiredBy,DropInPaths";
+const SHOWN =
+  "Job,LoadState,ActiveState,WantedBy,RequiredBy,DropInPaths,FragmentPath,ConditionResult,ConditionTimestamp";
 const LOOK_MS = 250;
 /** Of the start's time. The rest is for the mount itself. */
 const GIVE_UP_AFTER = 0.75;
@@ -27,6 +28,19 @@ function unmountedUnits(): string[] {
   const mounted = listMounts().map(({ at }) => mountUnitOf(at));
   return UNIT_FOLDERS.flatMap((folder) => namesIn(folder)).filter(
     (unit) => /[^-]\.mount$/.test(unit) && !OF_KERNEL.test(unit) && !mounted.includes(unit),
+  );
+}
+
+/** Whether the boot should have made the mount that systemd shows so. Pure. */
+function isMissed(shown: string): boolean {
+  const has = (line: RegExp): boolean => new RegExp(line, "m").test(shown);
+  // A member mounts a place that has such a drop-in.
+  if (!has(/^LoadState=loaded$/) || !has(/By=.*\.target\b/) || has(/^ActiveState=active$|zz-leasehold/))
+    return false;
+  if (has(/^ActiveState=failed$/)) return true;
+  // A package's unit may have come after the boot, as that for /var/lib/machines does.
+  return (
+    !has(/^FragmentPath=(\/usr)?\/lib\//) && !(has(/^ConditionResult=no$/) && has(/^ConditionTimestamp=\w/))
   );
 }
 
@@ -42,9 +56,7 @@ async function firstDue(source: string, at: string, { run }: Operation) {
   for (const place of new Set(paths.flatMap(andAbove).filter((each) => units.includes(mountUnitOf(each))))) {
     const shown = await systemctl(["show", `--property=${SHOWN}`, "--", mountUnitOf(place)]);
     const isQueued = /^Job=\d/m.test(shown);
-    // A member mounts a place that has such a drop-in.
-    const isMissed = /By=.*\.target\b/.test(shown) && !/^ActiveState=active$|zz-leasehold/m.test(shown);
-    if (isQueued || isMissed) return { place, isQueued };
+    if (isQueued || isMissed(shown)) return { place, isQueued };
   }
   return null;
 }

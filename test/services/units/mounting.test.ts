@@ -198,3 +198,19 @@ test("X5: a start waits for a mount above its place that systemd has queued", as
   assert.equal(await objection(), "null");
   assert.match(await waitFor("LABEL=db", "/srv/late/db"), /^free/);
 });
+
+test("X5: a mount above a member that is masked, or whose condition fails, is not missed", async () => {
+  await machine.write("/etc/fstab", "tmpfs /srv/masked tmpfs nofail\ntmpfs /srv/unmet tmpfs nofail\n");
+  await machine.run(["mkdir", "/etc/systemd/system/srv-unmet.mount.d"]);
+  await machine.write(
+    "/etc/systemd/system/srv-unmet.mount.d/if.conf",
+    "[Unit]\nConditionPathExists=/absent\n",
+  );
+  await machine.run(["sh", "-c", "systemctl mask srv-masked.mount; systemctl start srv-unmet.mount"]);
+  for (const at of ["/srv/masked", "/srv/unmet", "/var/lib/machines"]) {
+    const group = groupWith(`{filesystem: tmpfs, type: tmpfs, at: ${at}/db}`);
+    assert.ok(group.members[0]?.type === "resource");
+    const spec = resourceSpecOf(group, group.members[0], 0);
+    assert.equal((await newDriver().ask("probe", { spec })).value, null, at);
+  }
+});
