@@ -17,10 +17,16 @@ import { type Call, watchCalls } from "./calls.ts";
 import { asksFor, isMachinesOwn } from "./command.ts";
 import { guestServerAskedBy } from "./guests.ts";
 import { LAUNCH_MS } from "./launchedwork.ts";
-import { launcherAskedBy } from "./launchers.ts";
+import { launcherAskedBy, OF_USERS } from "./launchers.ts";
 import type { Trial } from "./resource.ts";
-import { servicesOrderedBy } from "./supervised.ts";
-import { atWorkAmong, nameOfUserUnit, stopUserUnits, userUnitNamed, userUnitsOrdered } from "./userunits.ts";
+import {
+  atWorkAmong,
+  nameOfUserUnit,
+  namesOrderedBy,
+  stopUserUnits,
+  userUnitNamed,
+  userUnitsOrdered,
+} from "./userunits.ts";
 
 const makesUnit = ([program = ""]: readonly string[]): boolean => program.endsWith("systemd-run");
 
@@ -35,8 +41,13 @@ export const requestsNoted = (name: string) => noting.get(name);
 async function newUnitsOf(call: readonly string[], before: UnitRuns, since: Millis): Promise<string[]> {
   if (!hasSystemd()) return [];
   await wait(LAUNCH_MS);
-  if (launcherAskedBy(call.join(" "))?.name === "systemctl") {
-    const ordered = await userUnitsOrdered(servicesOrderedBy(call), bootNow() - (monotonicNow() - since));
+  const client = launcherAskedBy(call.join(" "))?.name ?? "";
+  if (client in OF_USERS) {
+    const ordered = await userUnitsOrdered(
+      client,
+      namesOrderedBy(call),
+      bootNow() - (monotonicNow() - since),
+    );
     return ordered.filter(({ isEnabled }) => !isEnabled).map(nameOfUserUnit);
   }
   if (makesUnit(call)) {

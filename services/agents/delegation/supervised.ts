@@ -13,11 +13,12 @@ import {
   BRIEF_CLIENTS,
   begunSince,
   type Launcher,
+  OF_USERS,
   type Placed,
   stillRuns,
 } from "./launchers.ts";
 import { textWithin } from "./texts.ts";
-import { stopUserUnits, type UserUnit, userUnitsOrdered } from "./userunits.ts";
+import { namesOrderedBy, stopUserUnits, type UserUnit, userUnitsOrdered } from "./userunits.ts";
 
 const LASTS_MS: Millis = 1200;
 /** The dates of files lag by this much. */
@@ -46,10 +47,7 @@ export interface OrderedWork {
 
 /** The services that a call tells its supervisor to keep running. Pure. */
 export function servicesOrderedBy(call: readonly string[]): string[] {
-  if (basename(call[0]!) === "systemctl") {
-    const verb = call.findIndex((word) => /^(start|(reload-or-)?restart|(re)?enable)$/.test(word));
-    return verb < 0 ? [] : call.slice(verb + 1).filter((word) => !/^-|^$|@(\.\w+)?$/.test(word));
-  }
+  if (basename(call[0]!) in OF_USERS) return namesOrderedBy(call);
   const order = call[0]!.endsWith("svc") ? /^-\w*u/i : /^((force-)?(re)?start|up?)$/;
   const verb = call.findIndex((word) => order.test(word));
   const mayStartAny =
@@ -110,8 +108,9 @@ async function workOfPipes(
  */
 export async function workOfOrder(order: Order, looks: number): Promise<OrderedWork | null> {
   const { launcher, services, member, runtimeDirectory, since } = order;
-  if (launcher.name === "systemctl") {
-    const units = await userUnitsOrdered(services, since);
+  if (launcher.name in OF_USERS) {
+    // A task that lasts shows by its processes.
+    const units = (await userUnitsOrdered(launcher.name, services, since)).filter(({ isTask }) => !isTask);
     // The member's stop fails for what outlasts this.
     if (!order.isAllowed) await stopUserUnits(units.filter(({ isNew }) => isNew)).catch(() => {});
     return units.length === 0 ? null : { processes: [], units };

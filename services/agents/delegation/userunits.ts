@@ -2,6 +2,7 @@
 
 import { execFile } from "node:child_process";
 import { lstatSync } from "node:fs";
+import { basename } from "node:path";
 import { promisify } from "node:util";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
@@ -16,10 +17,12 @@ const SHOWN = [
   "ActiveState",
   "Job",
   "Type",
+  "ExecStart",
   "UnitFileState",
   "InactiveExitTimestampMonotonic",
   ...PULLS,
 ];
+const WORKS = /\.(service|timer|socket|path)$/;
 /** What the manager starts for itself. */
 const BASIC = /^(basic|default|sockets|timers|paths)\.target$|^dbus\b|\.(slice|mount|device)$/;
 
@@ -47,6 +50,8 @@ async function order(uid: number, args: readonly string[], timeout = ASK_MS): Pr
   return (await promisify(execFile)("systemctl", ["--user", ...args], options)).stdout;
 }
 
+const hasHung = (error: { readonly killed?: boolean }): boolean => error.killed === true;
+
 async function statesOf(uid: number, units: readonly string[]): Promise<State[]> {
   const shown = (await order(uid, ["show", `--property=${SHOWN}`, "--", ...units])) ?? "";
   const fieldsOf = (text: string) =>
@@ -72,21 +77,50 @@ async function withPulled(uid: number, units: readonly string[]): Promise<[named
   return [named, pulled];
 }
 
+/** The units that a call of `systemctl` starts, or the words by which that of `systemd-run` is known. Pure. */
+export function namesOrderedBy(call: readonly string[]): string[] {
+  if (basename(call[0]!) === "systemd-run") return call.map((word) => basename(word.replace(/^--unit=/, "")));
+  const verb = call.findIndex((word) => /^(start|(reload-or-)?restart|(re)?enable)$/.test(word));
+  const names = verb < 0 ? [] : call.slice(verb + 1).filter((word) => !/^-|^$|@(\.\w+)?$/.test(word));
+  // `enable` also takes the path of a unit's file.
+  return names.map((name) => basename(name));
+}
+
+const stemOf = (unit = ""): string => unit.replace(/\.\w+$/, "");
+
+/** The units that `systemd-run` has made for a program or name among the words, with their triggers. */
+async function madeFor(uid: number, words: readonly string[]): Promise<string[]> {
+  const made = namesIn(`/run/user/${uid}/systemd/transient`).filter((unit) => WORKS.test(unit));
+  const stems = (made.length === 0 ? [] : await statesOf(uid, made)).flatMap(({ Id, ExecStart = "" }) => {
+    const marks = [Id, stemOf(Id), /path=\S*?([^/\s]+) /.exec(ExecStart)?.[1]];
+    return words.some((word) => marks.includes(word)) ? stemOf(Id) : [];
+  });
+  return made.filter((unit) => stems.includes(stemOf(unit)));
+}
+
+interface OrderedUnit extends UserUnit {
+  readonly isNew: boolean;
+  readonly isEnabled: boolean;
+  readonly isTask: boolean;
+}
+
 /**
- * The servers and triggers that an order for these units has started since then, in any user's manager. Those that are
- * named and disabled count even if they are older.
+ * The services and triggers that a client's order for these names has started since then, in any user's manager. Those
+ * that are named and disabled count even if they are older. A manager that hangs may yet obey, so all names count.
  */
 export async function userUnitsOrdered(
-  units: readonly string[],
+  client: string,
+  names: readonly string[],
   since: Millis,
-): Promise<(UserUnit & { isNew: boolean; isEnabled: boolean })[]> {
+): Promise<OrderedUnit[]> {
   const from = 1000 * (monotonicNow() - (bootNow() - since));
-  const lasts = (state: State): boolean =>
-    isAtWork(state) && state.Type !== "oneshot" && /\.(service|timer|socket|path)$/.test(state.Id ?? "");
+  const lasts = (state: State): boolean => isAtWork(state) && WORKS.test(state.Id ?? "");
   const isNew = (state: State): boolean =>
     Number(state.InactiveExitTimestampMonotonic) >= from ||
     /^(inactive|failed)$/.test(state.ActiveState ?? "");
-  const ofUser = async (uid: number) => {
+  const ofUser = async (uid: number): Promise<OrderedUnit[]> => {
+    const units = client === "systemctl" ? names : await madeFor(uid, names);
+    if (units.length === 0) return [];
     const [named, pulled] = await withPulled(uid, units);
     const begun = [...named, ...pulled].filter((state) => lasts(state) && isNew(state));
     const disabled = named.filter((state) => lasts(state) && state.UnitFileState === "disabled");
@@ -95,10 +129,18 @@ export async function userUnitsOrdered(
       unit: state.Id!,
       isNew: isNew(state),
       isEnabled: state.UnitFileState === "enabled",
+      isTask: state.Type === "oneshot",
     }));
   };
-  const users = units.length === 0 ? [] : namesIn("/run/user").filter((name) => /^\d+$/.test(name));
-  return (await Promise.all(users.map((uid) => ofUser(Number(uid)).catch(() => [])))).flat();
+  const unanswered = (uid: number): OrderedUnit[] =>
+    client === "systemctl"
+      ? names.map((unit) => ({ uid, unit, isNew: false, isEnabled: false, isTask: false }))
+      : [];
+  const users = names.length === 0 ? [] : namesIn("/run/user").filter((name) => /^\d+$/.test(name));
+  const found = users
+    .map(Number)
+    .map((uid) => ofUser(uid).catch((error) => (hasHung(error) ? unanswered(uid) : [])));
+  return (await Promise.all(found)).flat();
 }
 
 export async function stopUserUnits(units: readonly UserUnit[], timeout: Millis = STOP_MS): Promise<void> {
@@ -122,10 +164,7 @@ export function userUnitAt(cgroup: string): UserUnit[] {
 /** Those that run, or will. So does one whose manager runs and gives no answer. */
 export async function atWorkAmong(units: readonly UserUnit[]): Promise<UserUnit[]> {
   const works = ({ uid, unit }: UserUnit): Promise<boolean> =>
-    statesOf(uid, [unit]).then(
-      (states) => states.some(isAtWork),
-      (error) => error.killed === true,
-    );
+    statesOf(uid, [unit]).then((states) => states.some(isAtWork), hasHung);
   const answers = await Promise.all(units.map(works));
   return units.filter((_, i) => answers[i]);
 }

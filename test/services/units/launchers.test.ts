@@ -243,38 +243,3 @@ test("G14: a command does not stop while a supervisor has its work", async () =>
   await machine.run(["pkill", "-fx", "sleep 3491"]);
   await until("its stop", async () => (await driver.ask("kill")).ok);
 });
-
-test("G14: a user's service that comes late, or by a timer, is stopped and its member refused", async (t) => {
-  await machine.run(["sh", "-c", "id worker || useradd worker"]);
-  const uid = (await machine.run(["id", "-u", "worker"])).trim();
-  if ((await machine.tryRun(["systemctl", "start", `user@${uid}`])).status !== 0)
-    return t.skip("no user manager");
-  t.after(() => machine.run(["systemctl", "stop", `user@${uid}`]));
-  await machine.write(
-    "/etc/systemd/user/tardy.service",
-    "[Service]\nExecStartPre=sleep 4\nExecStart=sleep 3499\n",
-  );
-  await machine.write("/etc/systemd/user/tardy.timer", "[Timer]\nOnActiveSec=1h\n");
-  const ofUser = `setpriv --reuid ${uid} env XDG_RUNTIME_DIR=/run/user/${uid} systemctl --user`;
-  for (const unit of ["tardy", "tardy.timer"]) {
-    const driver = newDriver();
-    await driver.ask("start", command(`sleep 0.5; ${ofUser} start ${unit}; sleep 1000`));
-    await until("the refusal", () => driver.exits.length > 0);
-    assert.match(JSON.stringify(driver.exits), /it has systemctl run a program/);
-    assert.match(
-      (await machine.tryRun(["sh", "-c", `${ofUser} is-active ${unit}`])).stdout,
-      /^(inactive|failed)/,
-    );
-    assert.equal((await driver.ask("stop")).value, null);
-  }
-  const [start, ...rest] = MARKING;
-  const driver = newDriver();
-  const stateOf = async () => (await machine.tryRun(["sh", "-c", `${ofUser} is-active tardy`])).stdout;
-  assert.equal(
-    (await driver.ask("start", await script(`${ofUser} start tardy; ${start}`, ...rest, "hard"))).value,
-    null,
-  );
-  assert.match(await stateOf(), /^active/, "with hard proofs, it runs until the member's stop");
-  await driver.ask("stop");
-  assert.match(await stateOf(), /^inactive/);
-});

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import type { ChildProcess } from "node:child_process";
 import { dirname, join } from "node:path";
 import { createInterface } from "node:readline";
-import { after, afterEach, before } from "node:test";
+import { after, afterEach, before, type TestContext } from "node:test";
 import { setTimeout as wait } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { bootSystemd, type SystemdMachine } from "../../lab/systemd.ts";
@@ -105,3 +105,13 @@ afterEach(async () => {
   await machine.tryRun(["systemctl", "stop", "demo.service"]);
   await machine.tryRun(["systemctl", "disable", "demo.service"]);
 });
+
+/** Starts the systemd of the user `worker`, and returns that user's id. Null, and the test is skipped, if none runs. */
+export async function startUserManager(t: TestContext): Promise<string | null> {
+  await machine.run(["sh", "-c", "id worker || useradd worker"]);
+  const uid = (await machine.run(["id", "-u", "worker"])).trim();
+  await machine.tryRun(["systemctl", "start", `user@${uid}`]);
+  if (await has(`/run/user/${uid}/systemd/private`)) return uid;
+  t.skip("no user manager");
+  return null;
+}

@@ -1,0 +1,77 @@
+/** Members that hand work to a user's own systemd (G14). */
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { machine, newDriver, startUserManager, until } from "./machine.ts";
+import { command, isRunning, MARKING, script } from "./members.ts";
+
+/** Null if this machine can run none. */
+async function userManager(t: TestContext) {
+  const uid = await startUserManager(t);
+  if (uid === null) return null;
+  const signal = (name: string) =>
+    machine.run(["systemctl", "kill", "--kill-whom=main", "-s", name, `user@${uid}`]);
+  t.after(async () => {
+    await signal("CONT");
+    await machine.run(["systemctl", "stop", `user@${uid}`]);
+  });
+  await machine.write(
+    "/etc/systemd/user/tardy.service",
+    "[Service]\nExecStartPre=sleep 4\nExecStart=/usr/bin/sleep 3499\n",
+  );
+  await machine.write("/etc/systemd/user/tardy.timer", "[Timer]\nOnActiveSec=1h\n");
+  const as = `setpriv --reuid ${uid} env XDG_RUNTIME_DIR=/run/user/${uid}`;
+  const stateOf = async (unit: string) =>
+    (await machine.tryRun(["sh", "-c", `${as} systemctl --user is-active ${unit}`])).stdout;
+  return { as, stateOf, signal };
+}
+
+test("G14: a user's service that comes late, or by a timer, is stopped and its member refused", async (t) => {
+  const user = await userManager(t);
+  if (user === null) return;
+  for (const [order, unit] of [
+    ["systemctl --user start tardy", "tardy"],
+    ["systemctl --user start tardy.timer", "tardy.timer"],
+    ["/usr/bin/systemd-run --user --on-active=1h --unit=made sleep 3498", "made.timer"],
+  ] as const) {
+    const driver = newDriver();
+    await driver.ask("start", command(`sleep 0.5; ${user.as} ${order}; sleep 1000`));
+    await until("the refusal", () => driver.exits.length > 0);
+    assert.match(JSON.stringify(driver.exits), /it has system(ctl|d-run) run a program/);
+    assert.match(await user.stateOf(unit), /^(inactive|failed)/);
+    assert.equal((await driver.ask("stop")).value, null);
+  }
+});
+
+test("G14: with hard proofs, a user's service runs until the member's stop", async (t) => {
+  const user = await userManager(t);
+  if (user === null) return;
+  const [start, ...rest] = MARKING;
+  for (const order of ["systemctl --user start tardy", "systemd-run --user /usr/bin/sleep 3499"]) {
+    const driver = newDriver();
+    const spec = await script(`${user.as} ${order}; ${start}`, ...rest, "hard");
+    assert.equal((await driver.ask("start", spec)).value, null);
+    await until("the service", () => isRunning("/usr/bin/sleep 3499"));
+    await driver.ask("stop");
+    assert.equal(await isRunning("/usr/bin/sleep 3499"), false, order);
+  }
+});
+
+test("G14: a member that has asked a user's systemd which then hangs is not reported as stopped", async (t) => {
+  const user = await userManager(t);
+  if (user === null) return;
+  const driver = newDriver();
+  await driver.ask(
+    "start",
+    command(
+      `sleep 0.5; ${user.as} systemctl --user start tardy.timer; pkill -STOP -U worker -x systemd; sleep 1000`,
+    ),
+  );
+  await until("the refusal", () => driver.exits.length > 0);
+  assert.match(
+    String((await driver.ask("stop")).value),
+    /End that work: systemctl --user .* stop tardy.timer/,
+  );
+  await user.signal("CONT");
+  await machine.run(["sh", "-c", `${user.as} systemctl --user stop tardy.timer`]);
+  assert.equal((await driver.ask("stop")).value, null);
+});
