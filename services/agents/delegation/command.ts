@@ -20,7 +20,7 @@ import { hasBootedBy, hasSystemd, systemctl } from "../systemctl.ts";
 import { memberOf, OF_TASK, scopesOf, tagOf } from "../tags.ts";
 import { comesBack, containerStepsAmong, GUEST_PROGRAMS, RESTART_POLICY } from "../unguarded.ts";
 import { monotonicNow, type UnitState, unitStates } from "../unit.ts";
-import { startsAtBoot } from "../unitstate.ts";
+import { isDisabled, startsAtBoot } from "../unitstate.ts";
 import {
   type Needs,
   namesToStart,
@@ -174,7 +174,7 @@ function lookForCall(watched: Watched, call: readonly string[], before: UnitRuns
       ? !isMachinesOwn(unit, state) || (hadBooted === true && startsAtBoot(state))
       : isStartedByCall(state);
   const isOwn = ({ unit, isRestart, state }: BegunUnit): boolean =>
-    state !== undefined && (state.file === "disabled" || (!isRestart && isNew(unit, state)));
+    state !== undefined && (isDisabled(state) || (!isRestart && isNew(unit, state)));
   // A task may pull a server in.
   const isPulledIn = ({ unit, isRestart, state }: BegunUnit): boolean =>
     state !== undefined &&

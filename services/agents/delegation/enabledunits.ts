@@ -13,9 +13,11 @@ import { hasSystemd, systemctl } from "../systemctl.ts";
 import { isOfBoot } from "../unitstate.ts";
 import { namesToStart } from "./askedunits.ts";
 import { type Call, watchCalls } from "./calls.ts";
+import { removeNewLinks, usersWithManager } from "./usermanager.ts";
 import { bootStartersOf } from "./wrappedunits.ts";
 
 const UNITS = "/etc/systemd/system";
+const OF_ALL_USERS = "/etc/systemd/user";
 const RUNLEVELS = [2, 3, 4, 5].map((level) => `/etc/rc${level}.d`);
 const OF_LINKS = /\.(wants|requires|upholds)$/;
 const ENABLES = /^((re)?enable|preset|add-(wants|requires))$/;
@@ -37,8 +39,8 @@ const unitOf = (link: string): string =>
   isOfRunlevel(link) ? `${basename(link).replace(/^S\d\d/, "")}.service` : basename(link);
 
 /** The links by which the boot starts these units and their `Also=`, if they were made since that wall time. */
-async function newLinksOf(names: readonly string[], since: number): Promise<string[]> {
-  const folders = (await pathsIn([UNITS])).filter((path) => OF_LINKS.test(path));
+async function newLinksOf(names: readonly string[], since: number, top: string): Promise<string[]> {
+  const folders = (await pathsIn([top])).filter((path) => OF_LINKS.test(path));
   const all = await pathsIn([...folders, ...RUNLEVELS]);
   const linksOf = (units: readonly string[]) =>
     all.filter((link) => units.some((unit) => [unit, `${unit}.service`].includes(unitOf(link))));
@@ -55,6 +57,7 @@ async function isFollowedAtBoot(link: string): Promise<boolean> {
   const owner = basename(dirname(link)).replace(OF_LINKS, "");
   return (
     isOfRunlevel(link) ||
+    link.startsWith(OF_ALL_USERS) ||
     isOfBoot(owner) ||
     (!owner.includes("@.") && (await bootStartersOf(owner)).length > 0)
   );
@@ -65,6 +68,19 @@ async function removeLink(link: string): Promise<void> {
   await removed.catch((error) => error.code === "ENOENT" || Promise.reject(error));
   const folder = await open(dirname(link)).catch(() => null);
   await folder?.sync().finally(() => folder.close());
+}
+
+/** Returns the units that it has taken out of the boot. A user's manager that lingers is a part of that. */
+async function disableAgain(
+  call: readonly string[],
+  names: readonly string[],
+  since: number,
+): Promise<string[]> {
+  if (call.includes("--user"))
+    return (await Promise.all(usersWithManager().map((uid) => removeNewLinks(uid, names, since)))).flat();
+  const links = await newLinksOf(names, since, call.includes("--global") ? OF_ALL_USERS : UNITS);
+  await Promise.all(links.map(removeLink));
+  return links.map(unitOf);
 }
 
 function unitsNamedBy(words: readonly string[]): string[] {
@@ -92,16 +108,15 @@ export async function watchEnabling(member: Enabler, over: AbortSignal): Promise
   const [beganAt, beside] = [bootNow(), member.repeatsCalls ? 0 : BESIDE_MS];
   const until = beganAt + member.lasts;
   const reported = new Set<string>();
-  async function undo(names: readonly string[], { pid, begunAt }: Call): Promise<void> {
+  async function undo(names: readonly string[], { pid, begunAt, words }: Call): Promise<void> {
     const since =
       Date.now() - bootNow() + (member.repeatsCalls ? Math.max(beganAt, begunAt - TICK_MS) : beganAt);
     for (let end = bootNow() + CALL_MS, isLast = false; !isLast; await wait(LOOK_MS, null, { ref: false })) {
       if (!existsSync(`/proc/${pid}`)) end = Math.min(end, bootNow() + beside);
       isLast = bootNow() >= end || over.aborted;
-      const links = await newLinksOf(names, since);
-      if (links.length === 0) continue;
-      await Promise.all(links.map(removeLink));
-      for (const unit of links.map(unitOf)) {
+      const units = await disableAgain(words, names, since);
+      if (units.length === 0) continue;
+      for (const unit of units) {
         if (!reported.has(unit))
           member.warn(
             `it has enabled ${unit}, which is disabled again; enable it yourself if each node may run it`,

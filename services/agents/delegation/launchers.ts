@@ -96,7 +96,7 @@ function requestOf(client: string): RegExp {
 
 /** The clients of a user's own systemd. A scope keeps its caller's tag. */
 export const OF_USERS = {
-  systemctl: /(^|[\s/])systemctl\s(?=.*--user)(.*\s)?(start|(reload-or-)?restart|--now)(\s|$)/,
+  systemctl: /(^|[\s/])systemctl\s(?=.*--user)(.*\s)?(start|(reload-or-)?restart|isolate|--now)(\s|$)/,
   "systemd-run": /(^|[\s/])systemd-run\s(?!.*--scope)(.*\s)?--user\s/,
 };
 

@@ -3,6 +3,7 @@
  * its group may lose those proofs.
  */
 
+import { basename } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
@@ -10,7 +11,7 @@ import { bootNow } from "../../../network/kernel/clock.ts";
 import { hasOwnGuard } from "../reserved.ts";
 import { hasSystemd, isShuttingDown, systemctl } from "../systemctl.ts";
 import { monotonicNow, unitStates } from "../unit.ts";
-import { listProperty } from "../unitstate.ts";
+import { isDisabled, listProperty } from "../unitstate.ts";
 import { armedAmong, namesToStart, needsOf, servicesAskedBy } from "./askedunits.ts";
 import { serviceOf, type UnitRuns, unitRuns, unitsAtWork, unitsBegunSince } from "./begununits.ts";
 import { type Call, watchCalls } from "./calls.ts";
@@ -20,7 +21,6 @@ import { LAUNCH_MS } from "./launchedwork.ts";
 import { launcherAskedBy, OF_USERS } from "./launchers.ts";
 import type { Trial } from "./resource.ts";
 import {
-  atWorkAmong,
   nameOfUserUnit,
   namesOrderedBy,
   stopUserUnits,
@@ -30,6 +30,8 @@ import {
 
 const makesUnit = ([program = ""]: readonly string[]): boolean => program.endsWith("systemd-run");
 
+/** The start time of a process is this coarse. */
+const TICK_MS: Millis = 20;
 /** How long a shutdown waits for a unit's stop to begin. */
 const SHUTDOWN_MS: Millis = 5000;
 
@@ -41,15 +43,6 @@ export const requestsNoted = (name: string) => noting.get(name);
 async function newUnitsOf(call: readonly string[], before: UnitRuns, since: Millis): Promise<string[]> {
   if (!hasSystemd()) return [];
   await wait(LAUNCH_MS);
-  const client = launcherAskedBy(call.join(" "))?.name ?? "";
-  if (client in OF_USERS) {
-    const ordered = await userUnitsOrdered(
-      client,
-      namesOrderedBy(call),
-      bootNow() - (monotonicNow() - since),
-    );
-    return ordered.filter(({ isEnabled }) => !isEnabled).map(nameOfUserUnit);
-  }
   if (makesUnit(call)) {
     const made = (await unitsBegunSince(before)).filter(
       (each) => each.isTransient && asksFor(call.join(" "), each),
@@ -62,9 +55,24 @@ async function newUnitsOf(call: readonly string[], before: UnitRuns, since: Mill
   const armed = (await armedAmong(needs.triggers, since)).flatMap(({ unit, starts }) => [unit, ...starts]);
   // An earlier run of the script may have left it.
   const disabled = (await unitsAtWork(asked, before)).flatMap(({ unit, state }) =>
-    state?.file === "disabled" ? unit : [],
+    state !== undefined && isDisabled(state) ? unit : [],
   );
   return [...asked, ...servers, ...armed].filter((unit) => !before.has(unit) || disabled.includes(unit));
+}
+
+/** A task there may start others, so this goes on while one is at work and `mayGoOn`. */
+async function noteUserUnits(
+  call: readonly string[],
+  seen: (units: readonly string[]) => void,
+  mayGoOn: () => boolean,
+  since: Millis,
+) {
+  for (let isBusy = true; isBusy; ) {
+    await wait(LAUNCH_MS);
+    const units = await userUnitsOrdered(basename(call[0]!), namesOrderedBy(call), since);
+    seen(units.map(nameOfUserUnit));
+    isBusy = mayGoOn() && units.some(({ isAtWork, isPassing }) => isAtWork && isPassing);
+  }
 }
 
 /** `seen` gets each request, with the units that it starts. One may come after the start has ended. */
@@ -77,16 +85,20 @@ export function watchRequests(
 ): void {
   const before = new Map([...unitRuns()].filter(([unit]) => !ofOthers.includes(unit)));
   const [since, until] = [monotonicNow(), bootNow() + lasts];
-  const listener = ({ words }: Call): void => {
+  const listener = ({ words, begunAt }: Call): void => {
     const isRequest =
       namesToStart(words).length > 0 ||
       makesUnit(words) ||
       launcherAskedBy(words.join(" ")) ||
       guestServerAskedBy(words);
     if (!isRequest || bootNow() > until) return;
-    const noted = newUnitsOf(words, before, since)
-      .then(seen)
-      .catch((error) => caller.warn(`what it has asked of ${words[0]} was not noted: ${messageOf(error)}`));
+    const isOfUser = (launcherAskedBy(words.join(" "))?.name ?? "") in OF_USERS;
+    const mayGoOn = () => !over.aborted && bootNow() < until;
+    const noted = (
+      isOfUser
+        ? noteUserUnits(words, seen, mayGoOn, begunAt - TICK_MS)
+        : newUnitsOf(words, before, since).then(seen)
+    ).catch((error) => caller.warn(`what it has asked of ${words[0]} was not noted: ${messageOf(error)}`));
     noting.set(
       caller.name,
       Promise.resolve(noting.get(caller.name)).then(() => noted),
@@ -107,8 +119,7 @@ export async function usersOf(unit: string): Promise<string[]> {
 
 /** Stops those that still run, unless the machine has a use of its own for them. Returns their names. */
 export async function stopLeftUnits(asked: readonly string[], timeout: Millis): Promise<string[]> {
-  const ofUsers = await atWorkAmong(asked.flatMap(userUnitNamed));
-  await stopUserUnits(ofUsers, timeout);
+  const ofUsers = await stopUserUnits(asked.flatMap(userUnitNamed), { timeout, sparesEnabled: true });
   const ofSystem = asked.filter((unit) => userUnitNamed(unit).length === 0);
   return [...ofUsers.map(nameOfUserUnit), ...(await stopSystemUnits(ofSystem, timeout))];
 }

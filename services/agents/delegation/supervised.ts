@@ -102,19 +102,26 @@ async function workOfPipes(
   return servers.length === 0 ? null : { servers, processes };
 }
 
+async function workOfUsers({ launcher, services, since, isAllowed }: Order): Promise<OrderedWork | null> {
+  let units = await userUnitsOrdered(launcher.name, services, since);
+  const atWork = () => units.filter(({ isAtWork }) => isAtWork);
+  if (atWork().length > 0 && atWork().every(({ isPassing }) => isPassing)) {
+    await wait(LASTS_MS);
+    units = await userUnitsOrdered(launcher.name, services, since);
+  }
+  if (atWork().length === 0) return null;
+  // The member's stop fails for what outlasts this.
+  if (!isAllowed) await stopUserUnits(units.filter(({ isOwn }) => isOwn)).catch(() => {});
+  return { processes: [], units };
+}
+
 /**
  * It has no processes if they are yet to come after so many `looks`. Null if the order has started nothing outside
  * the member's group.
  */
 export async function workOfOrder(order: Order, looks: number): Promise<OrderedWork | null> {
   const { launcher, services, member, runtimeDirectory, since } = order;
-  if (launcher.name in OF_USERS) {
-    // A task that lasts shows by its processes.
-    const units = (await userUnitsOrdered(launcher.name, services, since)).filter(({ isTask }) => !isTask);
-    // The member's stop fails for what outlasts this.
-    if (!order.isAllowed) await stopUserUnits(units.filter(({ isNew }) => isNew)).catch(() => {});
-    return units.length === 0 ? null : { processes: [], units };
-  }
+  if (launcher.name in OF_USERS) return workOfUsers(order);
   if (!launcher.isSupervisor) return null;
   const all = await allProcesses(runtimeDirectory);
   const isForeign = (each: Placed): boolean =>

@@ -1,150 +1,158 @@
 /** What a member has asked of a user's own systemd. Its processes show too little: they come late, or again (G14). */
 
-import { execFile } from "node:child_process";
-import { lstatSync } from "node:fs";
 import { basename } from "node:path";
-import { promisify } from "node:util";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
-import { namesIn } from "../storage/kernelfiles.ts";
 import { monotonicNow } from "../unit.ts";
+import { hasHung, order, type State, statesOf, usersWithManager } from "./usermanager.ts";
 
-const ASK_MS = 10_000;
-const STOP_MS = 30_000;
-const PULLS = ["Requires", "Wants", "BindsTo", "Upholds"];
+const STOP_MS: Millis = 30_000;
+/** A unit's stop may start its follower. */
+const STOP_ROUNDS = 4;
+const STARTS = ["Requires", "Wants", "BindsTo", "Upholds", "Triggers", "OnSuccess", "OnFailure"];
+const OF_WORK = ["Id", "ActiveState", "Job", "UnitFileState"];
 const SHOWN = [
-  "Id",
-  "ActiveState",
-  "Job",
+  ...OF_WORK,
+  "Names",
+  "LoadState",
   "Type",
+  "Accept",
   "ExecStart",
-  "UnitFileState",
   "InactiveExitTimestampMonotonic",
-  ...PULLS,
+  ...STARTS,
 ];
 const WORKS = /\.(service|timer|socket|path)$/;
-/** What the manager starts for itself. */
-const BASIC = /^(basic|default|sockets|timers|paths)\.target$|^dbus\b|\.(slice|mount|device)$/;
 
 export interface UserUnit {
   readonly uid: number;
   readonly unit: string;
 }
 
-type State = Readonly<Record<string, string | undefined>>;
-
-/** Null if that manager does not run. */
-async function order(uid: number, args: readonly string[], timeout = ASK_MS): Promise<string | null> {
-  const runtime = `/run/user/${uid}`;
-  const socket = lstatSync(`${runtime}/systemd/private`, { throwIfNoEntry: false });
-  if (socket === undefined) return null;
-  const env = { PATH: "/usr/bin:/bin", XDG_RUNTIME_DIR: runtime };
-  const options = {
-    uid,
-    gid: lstatSync(runtime).gid,
-    env,
-    cwd: "/",
-    timeout,
-    killSignal: "SIGKILL",
-  } as const;
-  return (await promisify(execFile)("systemctl", ["--user", ...args], options)).stdout;
-}
-
-const hasHung = (error: { readonly killed?: boolean }): boolean => error.killed === true;
-
-async function statesOf(uid: number, units: readonly string[]): Promise<State[]> {
-  const shown = (await order(uid, ["show", `--property=${SHOWN}`, "--", ...units])) ?? "";
-  const fieldsOf = (text: string) =>
-    [...text.matchAll(/^(\w+)=(.*)/gm)].map(([, key, value]) => [key, value]);
-  return shown.split("\n\n").flatMap((text) => (text === "" ? [] : Object.fromEntries(fieldsOf(text))));
+export interface FoundUnit extends UserUnit {
+  /** Otherwise it only may begin, as the service of a timer. */
+  readonly isAtWork: boolean;
+  /** It has not run before the order, which leads to it. */
+  readonly isOwn: boolean;
+  /** A task that has yet to end. */
+  readonly isPassing: boolean;
 }
 
 const isAtWork = ({ ActiveState = "", Job }: State): boolean =>
   !!Job || !/^(inactive|failed)$/.test(ActiveState);
-
-/** Those units come first. */
-async function withPulled(uid: number, units: readonly string[]): Promise<[named: State[], pulled: State[]]> {
-  const [named, pulled, seen] = [await statesOf(uid, units), [] as State[], new Set(units)];
-  for (let level = named; level.length > 0; pulled.push(...level)) {
-    // systemctl quotes a name that has a backslash.
-    const names = level.flatMap((state) => PULLS.flatMap((key) => state[key]?.match(/[^\s"]+/g) ?? []));
-    const next = [...new Set(names.map((name) => name.replaceAll("\\\\", "\\")))].filter(
-      (name) => !seen.has(name) && !BASIC.test(name),
-    );
-    for (const name of next) seen.add(name);
-    level = next.length === 0 ? [] : await statesOf(uid, next);
-  }
-  return [named, pulled];
-}
+const stemOf = (unit = ""): string => unit.replace(/\.\w+$/, "");
 
 /** The units that a call of `systemctl` starts, or the words by which that of `systemd-run` is known. Pure. */
 export function namesOrderedBy(call: readonly string[]): string[] {
   if (basename(call[0]!) === "systemd-run") return call.map((word) => basename(word.replace(/^--unit=/, "")));
-  const verb = call.findIndex((word) => /^(start|(reload-or-)?restart|(re)?enable)$/.test(word));
+  const verb = call.findIndex((word) => /^(start|(reload-or-)?restart|(re)?enable|isolate)$/.test(word));
   const names = verb < 0 ? [] : call.slice(verb + 1).filter((word) => !/^-|^$|@(\.\w+)?$/.test(word));
   // `enable` also takes the path of a unit's file.
   return names.map((name) => basename(name));
 }
 
-const stemOf = (unit = ""): string => unit.replace(/\.\w+$/, "");
-
 /** The units that `systemd-run` has made for a program or name among the words, with their triggers. */
-async function madeFor(uid: number, words: readonly string[]): Promise<string[]> {
-  const made = namesIn(`/run/user/${uid}/systemd/transient`).filter((unit) => WORKS.test(unit));
-  const stems = (made.length === 0 ? [] : await statesOf(uid, made)).flatMap(({ Id, ExecStart = "" }) => {
+function madeFor(words: readonly string[], all: readonly State[]): State[] {
+  const made = all.filter(({ UnitFileState }) => UnitFileState === "transient");
+  const stems = made.flatMap(({ Id, ExecStart = "" }) => {
     const marks = [Id, stemOf(Id), /path=\S*?([^/\s]+) /.exec(ExecStart)?.[1]];
     return words.some((word) => marks.includes(word)) ? stemOf(Id) : [];
   });
-  return made.filter((unit) => stems.includes(stemOf(unit)));
+  return made.filter(({ Id }) => stems.includes(stemOf(Id)));
 }
 
-interface OrderedUnit extends UserUnit {
-  readonly isNew: boolean;
-  readonly isEnabled: boolean;
-  readonly isTask: boolean;
+/** Those units, and all that they may start. */
+function reachOf(roots: readonly State[], all: readonly State[]): Set<string | undefined> {
+  const byId = new Map(all.map((state) => [state.Id, state]));
+  const reached = new Set(roots.map(({ Id }) => Id));
+  for (const id of reached) {
+    // systemctl quotes a name that has a backslash.
+    for (const name of STARTS.flatMap((key) => byId.get(id)?.[key]?.match(/[^\s"]+/g) ?? []))
+      reached.add(name.replaceAll("\\\\", "\\"));
+  }
+  return reached;
 }
 
 /**
- * The services and triggers that a client's order for these names has started since then, in any user's manager. Those
- * that are named and disabled count even if they are older. A manager that hangs may yet obey, so all names count.
+ * What counts as the work of an order for the `named` units: those and what they may start. If one has begun since
+ * `from`, so does each other unit that has, because that one may have asked for it. What the manager starts by itself
+ * is exempt, unless the order has named and begun it. Pure.
  */
+function workAmong(all: readonly State[], named: readonly State[], from: number): Omit<FoundUnit, "uid">[] {
+  const isRoot = ({ Names = "" }: State): boolean => Names.split(" ").includes("default.target");
+  const isNew = ({ InactiveExitTimestampMonotonic, ActiveState = "" }: State): boolean =>
+    Number(InactiveExitTimestampMonotonic) >= from || /^(inactive|failed)$/.test(ActiveState);
+  const [ofManager, ordered] = [reachOf(all.filter(isRoot), all), reachOf(named, all)];
+  const mayHaveAsked =
+    named.length === 0 || named.some((state) => state.LoadState === "loaded" && isNew(state));
+  return all.flatMap((state) => {
+    const { Id: unit = "" } = state;
+    const isManagers = ofManager.has(unit) || /^dbus\b/.test(unit);
+    const counts = named.some(({ Id }) => Id === unit)
+      ? isNew(state) || !isManagers
+      : isNew(state) && !isManagers && (ordered.has(unit) || (mayHaveAsked && isAtWork(state)));
+    if (!counts || !WORKS.test(unit) || state.LoadState === "not-found") return [];
+    const isPassing = state.Type === "oneshot" && state.ActiveState !== "active";
+    const found = { unit, isAtWork: isAtWork(state), isOwn: isNew(state) && ordered.has(unit), isPassing };
+    return state.Accept === "yes"
+      ? [found, { ...found, unit: `${stemOf(unit)}@*.service`, isAtWork: false }]
+      : found;
+  });
+}
+
+/** The work of a client's order for these names, in any user's manager. One that hangs may yet obey. */
 export async function userUnitsOrdered(
   client: string,
   names: readonly string[],
   since: Millis,
-): Promise<OrderedUnit[]> {
+): Promise<FoundUnit[]> {
   const from = 1000 * (monotonicNow() - (bootNow() - since));
-  const lasts = (state: State): boolean => isAtWork(state) && WORKS.test(state.Id ?? "");
-  const isNew = (state: State): boolean =>
-    Number(state.InactiveExitTimestampMonotonic) >= from ||
-    /^(inactive|failed)$/.test(state.ActiveState ?? "");
-  const ofUser = async (uid: number): Promise<OrderedUnit[]> => {
-    const units = client === "systemctl" ? names : await madeFor(uid, names);
-    if (units.length === 0) return [];
-    const [named, pulled] = await withPulled(uid, units);
-    const begun = [...named, ...pulled].filter((state) => lasts(state) && isNew(state));
-    const disabled = named.filter((state) => lasts(state) && state.UnitFileState === "disabled");
-    return [...new Set([...begun, ...disabled])].map((state) => ({
+  const spelt = client === "systemctl" ? names : [];
+  const ofUser = async (uid: number): Promise<FoundUnit[]> => {
+    // systemd forgets a unit that has ended, and loads it again if it is named.
+    const asked = await statesOf(uid, SHOWN, spelt).catch((error) =>
+      hasHung(error) ? Promise.reject(error) : [],
+    );
+    const loaded = await statesOf(uid, SHOWN, ["*.service", "*.timer", "*.socket", "*.path", "*.target"]);
+    const all = [...new Map([...asked, ...loaded].map((state) => [state.Id, state])).values()];
+    return workAmong(all, spelt.length > 0 ? asked : madeFor(names, all), from).map((found) => ({
+      ...found,
       uid,
-      unit: state.Id!,
-      isNew: isNew(state),
-      isEnabled: state.UnitFileState === "enabled",
-      isTask: state.Type === "oneshot",
     }));
   };
-  const unanswered = (uid: number): OrderedUnit[] =>
-    client === "systemctl"
-      ? names.map((unit) => ({ uid, unit, isNew: false, isEnabled: false, isTask: false }))
-      : [];
-  const users = names.length === 0 ? [] : namesIn("/run/user").filter((name) => /^\d+$/.test(name));
-  const found = users
-    .map(Number)
-    .map((uid) => ofUser(uid).catch((error) => (hasHung(error) ? unanswered(uid) : [])));
+  const unanswered = (uid: number) =>
+    spelt.map((unit) => ({ uid, unit, isAtWork: true, isOwn: false, isPassing: false }));
+  const users = names.length === 0 ? [] : usersWithManager();
+  const found = users.map((uid) => ofUser(uid).catch((error) => (hasHung(error) ? unanswered(uid) : [])));
   return (await Promise.all(found)).flat();
 }
 
-export async function stopUserUnits(units: readonly UserUnit[], timeout: Millis = STOP_MS): Promise<void> {
-  await Promise.all(units.map(({ uid, unit }) => order(uid, ["stop", "--", unit], timeout)));
+/** Those that run, or will. So does one whose manager runs and gives no answer. */
+export async function atWorkAmong(units: readonly UserUnit[], sparesEnabled = false): Promise<UserUnit[]> {
+  const counts = (state: State): boolean =>
+    isAtWork(state) && !(sparesEnabled && state.UnitFileState === "enabled");
+  const works = ({ uid, unit }: UserUnit): Promise<boolean> =>
+    statesOf(uid, OF_WORK, [unit]).then((states) => states.some(counts), hasHung);
+  const answers = await Promise.all(units.map(works));
+  return units.filter((_, i) => answers[i]);
+}
+
+/** Returns those that were at work. Throws if one stays so. */
+export async function stopUserUnits(
+  units: readonly UserUnit[],
+  { timeout = STOP_MS, sparesEnabled = false } = {},
+): Promise<UserUnit[]> {
+  const stopped = new Set<UserUnit>();
+  for (let round = 0; ; round++) {
+    const left = await atWorkAmong(units, sparesEnabled);
+    if (left.length === 0) return [...stopped];
+    if (round === STOP_ROUNDS)
+      throw new Error(`something starts ${left.map(nameOfUserUnit).join(", ")} again`);
+    for (const each of left) stopped.add(each);
+    // A transient unit may vanish with its trigger.
+    const stop = ({ uid, unit }: UserUnit) =>
+      order(uid, ["stop", "--", unit], timeout).catch((error) => hasHung(error) && Promise.reject(error));
+    await Promise.all(left.map(stop));
+  }
 }
 
 /** As it stands in a list beside the system's units, whose names have no slash. */
@@ -159,12 +167,4 @@ export function userUnitNamed(name: string): UserUnit[] {
 export function userUnitAt(cgroup: string): UserUnit[] {
   const [, uid, unit] = /\/user@(\d+)\.service\/(?:[^/]+\.slice\/)*([^/]+\.service)/.exec(cgroup) ?? [];
   return unit === undefined ? [] : [{ uid: Number(uid), unit }];
-}
-
-/** Those that run, or will. So does one whose manager runs and gives no answer. */
-export async function atWorkAmong(units: readonly UserUnit[]): Promise<UserUnit[]> {
-  const works = ({ uid, unit }: UserUnit): Promise<boolean> =>
-    statesOf(uid, [unit]).then((states) => states.some(isAtWork), hasHung);
-  const answers = await Promise.all(units.map(works));
-  return units.filter((_, i) => answers[i]);
 }

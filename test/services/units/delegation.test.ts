@@ -413,3 +413,13 @@ test("G14: a script of 0.5.0 that relies on its guard must start anew, and its t
   assert.match(String(await refusals({ ...command("opaque"), at })), /unexplained\.service/);
   assert.deepEqual(await refusals({ ...command("opaque"), at: at + 3_600_000 }), []);
 });
+
+test("G14: a script fails if it asks for a site's unit without [Install] that runs already", async (t) => {
+  await machine.write("/etc/systemd/system/bare.service", "[Service]\nExecStart=sleep 3487\n");
+  await machine.run(["systemctl", "start", "bare"]);
+  t.after(() => machine.run(["systemctl", "stop", "bare"]));
+  const [driver, [start, ...rest]] = [newDriver(), MARKING];
+  await driver.ask("start", await script(`${start}; ${CALLS.replace("demo", "bare")}`, ...rest));
+  await until("its refusal", () => driver.exits.length > 0);
+  assert.match(driver.exits[0]!.why, /write \{unit: bare\.service\}/);
+});

@@ -108,7 +108,7 @@ afterEach(async () => {
 
 /** Starts the systemd of the user `worker`, and returns that user's id. Null, and the test is skipped, if none runs. */
 export async function startUserManager(t: TestContext): Promise<string | null> {
-  await machine.run(["sh", "-c", "id worker || useradd worker"]);
+  await machine.run(["sh", "-c", "id worker || useradd -m worker"]);
   const uid = (await machine.run(["id", "-u", "worker"])).trim();
   await machine.tryRun(["systemctl", "start", `user@${uid}`]);
   if (await has(`/run/user/${uid}/systemd/private`)) return uid;

@@ -1,8 +1,21 @@
 /** Members that hand work to a user's own systemd (G14). */
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
-import { machine, newDriver, startUserManager, until } from "./machine.ts";
+import { has, machine, newDriver, startUserManager, until } from "./machine.ts";
 import { command, isRunning, MARKING, script } from "./members.ts";
+
+const WORK = "/usr/bin/sleep 3499";
+const TASK = "[Service]\nType=oneshot\n";
+const UNITS = {
+  "tardy.service": `[Service]\nExecStartPre=sleep 4\nExecStart=${WORK}\n`,
+  "tardy.timer": "[Timer]\nOnActiveSec=1h\n",
+  "plain.service": `[Service]\nExecStart=${WORK}\n[Install]\nWantedBy=default.target\n`,
+  "plain.timer": "[Timer]\nOnActiveSec=2\nAccuracySec=10ms\n",
+  "forks.service": `${TASK}RemainAfterExit=yes\nExecStart=sh -c "${WORK} &"\n`,
+  "asks.service": `${TASK}ExecStart=systemctl --user start tardy.timer\n`,
+  "leads.service": `[Unit]\nOnSuccess=plain.service\nOnFailure=plain.service\n${TASK}ExecStart=sleep 100\n`,
+  "brief.service": `${TASK}ExecStart=true\n`,
+};
 
 /** Null if this machine can run none. */
 async function userManager(t: TestContext) {
@@ -14,11 +27,7 @@ async function userManager(t: TestContext) {
     await signal("CONT");
     await machine.run(["systemctl", "stop", `user@${uid}`]);
   });
-  await machine.write(
-    "/etc/systemd/user/tardy.service",
-    "[Service]\nExecStartPre=sleep 4\nExecStart=/usr/bin/sleep 3499\n",
-  );
-  await machine.write("/etc/systemd/user/tardy.timer", "[Timer]\nOnActiveSec=1h\n");
+  for (const [unit, text] of Object.entries(UNITS)) await machine.write(`/etc/systemd/user/${unit}`, text);
   const as = `setpriv --reuid ${uid} env XDG_RUNTIME_DIR=/run/user/${uid}`;
   const stateOf = async (unit: string) =>
     (await machine.tryRun(["sh", "-c", `${as} systemctl --user is-active ${unit}`])).stdout;
@@ -32,6 +41,7 @@ test("G14: a user's service that comes late, or by a timer, is stopped and its m
     ["systemctl --user start tardy", "tardy"],
     ["systemctl --user start tardy.timer", "tardy.timer"],
     ["/usr/bin/systemd-run --user --on-active=1h --unit=made sleep 3498", "made.timer"],
+    ["systemctl --user start leads", "plain"],
   ] as const) {
     const driver = newDriver();
     await driver.ask("start", command(`sleep 0.5; ${user.as} ${order}; sleep 1000`));
@@ -46,14 +56,36 @@ test("G14: with hard proofs, a user's service runs until the member's stop", asy
   const user = await userManager(t);
   if (user === null) return;
   const [start, ...rest] = MARKING;
-  for (const order of ["systemctl --user start tardy", "systemd-run --user /usr/bin/sleep 3499"]) {
+  for (const order of [
+    `systemd-run --user ${WORK}`,
+    "systemctl --user start plain.timer",
+    "systemctl --user start forks",
+    "systemctl --user enable --now plain",
+  ]) {
     const driver = newDriver();
     const spec = await script(`${user.as} ${order}; ${start}`, ...rest, "hard");
     assert.equal((await driver.ask("start", spec)).value, null);
-    await until("the service", () => isRunning("/usr/bin/sleep 3499"));
+    await until("the service", () => isRunning(WORK));
     await driver.ask("stop");
-    assert.equal(await isRunning("/usr/bin/sleep 3499"), false, order);
+    assert.equal(await isRunning(WORK), false, order);
   }
+  assert.match(
+    (await machine.tryRun(["sh", "-c", `${user.as} systemctl --user is-enabled plain`])).stdout,
+    /^disabled/,
+  );
+});
+
+test("G14: a user's brief task is free, unless it starts lasting work", async (t) => {
+  const user = await userManager(t);
+  if (user === null) return;
+  const driver = newDriver();
+  const start = `${user.as} systemctl --user start`;
+  await driver.ask("start", command(`${start} brief; sleep 3; : >/run/passed; ${start} asks; sleep 1000`));
+  await until("the refusal", () => driver.exits.length > 0);
+  assert.ok(await has("/run/passed"));
+  assert.match(String((await driver.ask("stop")).value), /End that work: .* stop tardy.timer/);
+  await machine.run(["sh", "-c", `${user.as} systemctl --user stop tardy.timer`]);
+  assert.equal((await driver.ask("stop")).value, null);
 });
 
 test("G14: a member that has asked a user's systemd which then hangs is not reported as stopped", async (t) => {
