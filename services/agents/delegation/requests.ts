@@ -24,6 +24,7 @@ import {
   nameOfUserUnit,
   namesOrderedBy,
   stopUserUnits,
+  unneededAmong,
   userUnitNamed,
   userUnitsOrdered,
 } from "./userunits.ts";
@@ -119,7 +120,7 @@ export async function usersOf(unit: string): Promise<string[]> {
 
 /** Stops those that still run, unless the machine has a use of its own for them. Returns their names. */
 export async function stopLeftUnits(asked: readonly string[], timeout: Millis): Promise<string[]> {
-  const ofUsers = await stopUserUnits(asked.flatMap(userUnitNamed), { timeout, sparesEnabled: true });
+  const ofUsers = await stopUserUnits(await unneededAmong(asked.flatMap(userUnitNamed)), timeout);
   const ofSystem = asked.filter((unit) => userUnitNamed(unit).length === 0);
   return [...ofUsers.map(nameOfUserUnit), ...(await stopSystemUnits(ofSystem, timeout))];
 }

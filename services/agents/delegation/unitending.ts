@@ -37,22 +37,29 @@ sub ask_systemd {
   my $text = ask_by('systemctl', $_[0], '--no-ask-password', @_[1 .. $#_]);
   return $_[1] eq 'show' ? $text =~ s{"([^"\s]+)"}{$1 =~ s/\\(.)/$1/gr}ger : $text;
 }
-# ProtectHome= hides the user's socket, and CapabilityBoundingSet= may forbid the change. The way around is slower.
-sub may_become {
-  my ($SETGID_AND_SETUID, $caps) = (0xc0, get('/proc/self/status') =~ /^CapEff:\s*\w*(\w\w)$/m);
-  return (hex($caps) & $SETGID_AND_SETUID) == $SETGID_AND_SETUID
-    && (-e "/run/user/$_[0]/systemd" || !-e "/run/systemd/users/$_[0]");
+# The words that run a program with that user's rights. None if a unit hides the user's socket, as by ProtectHome=, or
+# forbids the change, as by CapabilityBoundingSet= or SystemCallFilter=. The way around is slower.
+my %may_become;
+sub as_user {
+  my ($user) = @_;
+  my $group = (lstat("/run/user/$user"))[5];
+  return () if !-e "/run/user/$user/systemd" && -e "/run/systemd/users/$user";
+  my @words = ('env', '-i', 'PATH=/usr/bin:/bin', "XDG_RUNTIME_DIR=/run/user/$user");
+  push(@words, 'setpriv', "--reuid=$user", '--regid=' . ($group // $user), '--clear-groups');
+  $may_become{$user} //= do {
+    open(my $trial, '-|', 'sh', '-c', 'ulimit -c 0; exec "$@" 2>&1 </dev/null', 'sh', @words, 'echo', 'done');
+    scalar grep { /^done$/m } <$trial>;
+  };
+  return $may_become{$user} ? @words : ();
 }
 sub ask_by {
   my ($program, $manager, @words) = @_;
   my ($stranger, @call) = (stranger_of($manager), $program, $manager =~ s/=.*//r, @words);
   local ($ENV{XDG_RUNTIME_DIR}, $/) = ('/run/user/' . owner_of($manager), undef);
-  if ($stranger && !may_become($stranger)) { splice(@call, 2, 0, "--machine=$stranger\@.host") }
-  elsif ($stranger) {
-    my $group = (lstat($ENV{XDG_RUNTIME_DIR}))[5] // return '';
-    my @variables = ('PATH=/usr/bin:/bin', "XDG_RUNTIME_DIR=$ENV{XDG_RUNTIME_DIR}");
-    unshift(@call, 'env', '-i', @variables, 'setpriv', "--reuid=$stranger", "--regid=$group", '--clear-groups');
-  }
+  if (my @change = $stranger ? as_user($stranger) : ()) {
+    return '' if !-e $ENV{XDG_RUNTIME_DIR};
+    unshift(@call, @change);
+  } elsif ($stranger) { splice(@call, 2, 0, "--machine=$stranger\@.host") }
   open(my $answer, '-|', 'sh', '-c', 'exec timeout -s KILL 10 "$@" 2>&1 </dev/null', 'sh', @call) or return '';
   $before_answer->($answer) if $before_answer;
   my $text = <$answer> // '';

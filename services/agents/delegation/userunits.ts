@@ -11,6 +11,7 @@ const STOP_MS: Millis = 30_000;
 const STOP_ROUNDS = 4;
 const STARTS = ["Requires", "Wants", "BindsTo", "Upholds", "Triggers", "OnSuccess", "OnFailure"];
 const OF_WORK = ["Id", "ActiveState", "Job", "UnitFileState"];
+const NEEDS = ["RequiredBy", "BoundBy", "TriggeredBy"];
 const SHOWN = [
   ...OF_WORK,
   "Names",
@@ -39,6 +40,9 @@ export interface FoundUnit extends UserUnit {
 
 const isAtWork = ({ ActiveState = "", Job }: State): boolean =>
   !!Job || !/^(inactive|failed)$/.test(ActiveState);
+/** systemctl quotes a name that has a backslash. */
+const namesIn = (state: State | undefined, lists: readonly string[]): string[] =>
+  lists.flatMap((key) => state?.[key]?.match(/[^\s"]+/g) ?? []).map((name) => name.replaceAll("\\\\", "\\"));
 const stemOf = (unit = ""): string => unit.replace(/\.\w+$/, "");
 
 /** The units that a call of `systemctl` starts, or the words by which that of `systemd-run` is known. Pure. */
@@ -64,11 +68,7 @@ function madeFor(words: readonly string[], all: readonly State[]): State[] {
 function reachOf(roots: readonly State[], all: readonly State[]): Set<string | undefined> {
   const byId = new Map(all.map((state) => [state.Id, state]));
   const reached = new Set(roots.map(({ Id }) => Id));
-  for (const id of reached) {
-    // systemctl quotes a name that has a backslash.
-    for (const name of STARTS.flatMap((key) => byId.get(id)?.[key]?.match(/[^\s"]+/g) ?? []))
-      reached.add(name.replaceAll("\\\\", "\\"));
-  }
+  for (const id of reached) for (const name of namesIn(byId.get(id), STARTS)) reached.add(name);
   return reached;
 }
 
@@ -127,23 +127,41 @@ export async function userUnitsOrdered(
 }
 
 /** Those that run, or will. So does one whose manager runs and gives no answer. */
-export async function atWorkAmong(units: readonly UserUnit[], sparesEnabled = false): Promise<UserUnit[]> {
-  const counts = (state: State): boolean =>
-    isAtWork(state) && !(sparesEnabled && state.UnitFileState === "enabled");
+export async function atWorkAmong(units: readonly UserUnit[]): Promise<UserUnit[]> {
   const works = ({ uid, unit }: UserUnit): Promise<boolean> =>
-    statesOf(uid, OF_WORK, [unit]).then((states) => states.some(counts), hasHung);
+    statesOf(uid, OF_WORK, [unit]).then((states) => states.some(isAtWork), hasHung);
   const answers = await Promise.all(units.map(works));
   return units.filter((_, i) => answers[i]);
 }
 
+/** Without those that their manager starts by itself, or that a running unit outside the list needs or starts. */
+export async function unneededAmong(units: readonly UserUnit[]): Promise<UserUnit[]> {
+  const usersOf = async ({ uid, unit }: UserUnit): Promise<string[]> => {
+    const [state] = await statesOf(uid, ["UnitFileState", ...NEEDS], [unit]);
+    if (state === undefined || unit.includes("*")) return [];
+    if (state.UnitFileState === "enabled") return ["default.target"];
+    const tied = namesIn(state, NEEDS).filter((each) => !each.endsWith(".target"));
+    return (await statesOf(uid, OF_WORK, tied)).flatMap(({ Id, ActiveState }) =>
+      ActiveState === "active" ? Id! : [],
+    );
+  };
+  const users = new Map(
+    await Promise.all(units.map(async (each) => [each, await usersOf(each).catch(() => [])] as const)),
+  );
+  let left = [...units];
+  // What a spared unit needs is spared too.
+  for (const _ of units)
+    left = left.filter((each, _, all) =>
+      users.get(each)!.every((user) => all.some(({ uid, unit }) => uid === each.uid && unit === user)),
+    );
+  return left;
+}
+
 /** Returns those that were at work. Throws if one stays so. */
-export async function stopUserUnits(
-  units: readonly UserUnit[],
-  { timeout = STOP_MS, sparesEnabled = false } = {},
-): Promise<UserUnit[]> {
+export async function stopUserUnits(units: readonly UserUnit[], timeout = STOP_MS): Promise<UserUnit[]> {
   const stopped = new Set<UserUnit>();
   for (let round = 0; ; round++) {
-    const left = await atWorkAmong(units, sparesEnabled);
+    const left = await atWorkAmong(units);
     if (left.length === 0) return [...stopped];
     if (round === STOP_ROUNDS)
       throw new Error(`something starts ${left.map(nameOfUserUnit).join(", ")} again`);

@@ -1,4 +1,7 @@
 /** The boot does not wait for a mount with `nofail` or `_netdev`, which may lie above a member's paths (X5). */
+import { createHash } from "node:crypto";
+import { existsSync } from "node:fs";
+import { mkdir, writeFile } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import type { Operation } from "../resources/agent.ts";
@@ -15,8 +18,10 @@ const UNIT_FOLDERS = [
 ];
 /** systemd brings units for these, and no member lives there. */
 const OF_KERNEL = /^(dev|proc|sys)-/;
-const SHOWN =
-  "Job,LoadState,ActiveState,WantedBy,RequiredBy,DropInPaths,FragmentPath,ConditionResult,ConditionTimestamp";
+const SHOWN = [
+  ...["Job", "LoadState", "ActiveState", "WantedBy", "RequiredBy", "DropInPaths", "FragmentPath"],
+  ...["UnitFileState", "ConditionResult", "ConditionTimestamp"],
+];
 const LOOK_MS = 250;
 /** Of the start's time. The rest is for the mount itself. */
 const GIVE_UP_AFTER = 0.75;
@@ -39,9 +44,8 @@ function isMissed(shown: string): boolean {
     return false;
   if (has(/^ActiveState=failed$/)) return true;
   // A package's unit may have come after the boot, as that for /var/lib/machines does.
-  return (
-    !has(/^FragmentPath=(\/usr)?\/lib\//) && !(has(/^ConditionResult=no$/) && has(/^ConditionTimestamp=\w/))
-  );
+  const isPackages = has(/^FragmentPath=(\/usr)?\/lib\//) && !has(/^UnitFileState=enabled$/);
+  return !isPackages && !(has(/^ConditionResult=no$/) && has(/^ConditionTimestamp=\w/));
 }
 
 /** The first that is queued, or that the boot has missed: above a member's place, or at or above its source. */
@@ -74,12 +78,29 @@ export async function whyMountIsMissed(
   return due === null || due.isQueued ? null : describe(due.place);
 }
 
-/** Waits for those that are queued, and throws for the others. */
+/** Has systemd skip each other mount above that place while something is mounted there, as one with `noauto`. */
+async function barMountsAbove(written: string, { run }: Operation): Promise<void> {
+  const units = hasSystemd() ? unmountedUnits() : [];
+  if (units.length === 0) return;
+  const at = await mountPointOf(written, run);
+  const name = `leasehold-below-${createHash("sha256").update(at).digest("hex").slice(0, 16)}.conf`;
+  const files = andAbove(dirname(at))
+    .map(mountUnitOf)
+    .flatMap((unit) => (units.includes(unit) ? `/run/systemd/system/${unit}.d/${name}` : []))
+    .filter((file) => !existsSync(file));
+  for (const file of files) {
+    await mkdir(dirname(file), { recursive: true });
+    await writeFile(file, `[Unit]\nConditionPathIsMountPoint=!${at.replaceAll("%", "%%")}\n`);
+  }
+  if (files.length > 0) await systemctl(["daemon-reload"]);
+}
+
+/** Waits for those that are queued, and throws for those that the boot has missed. */
 export async function awaitMountsAbove(source: string, at: string, operation: Operation): Promise<void> {
   const end = performance.now() + GIVE_UP_AFTER * operation.timeout;
   for (let isFirst = true; ; isFirst = false) {
     const due = await firstDue(source, at, operation);
-    if (due === null) return;
+    if (due === null) return barMountsAbove(at, operation);
     if (!due.isQueued || performance.now() > end) throw new Error(describe(due.place));
     if (isFirst) operation.warn(`systemd has yet to mount ${due.place}, so the start waits`);
     await wait(LOOK_MS);

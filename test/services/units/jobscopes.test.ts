@@ -109,12 +109,18 @@ test("G13: root's job ends a user's task that it waits for, and that task's foll
   }
 });
 
-test("G13: so does one in a unit that hides the user's socket", async (t) => {
+test("G13: so does one in a unit that hides the user's socket, or forbids a change of user", async (t) => {
   const uid = await startUserManager(t);
   if (uid === null) return;
   if (!(await has(`/run/user/${uid}/bus`))) return t.skip("no bus of the user");
   await machine.write("/etc/systemd/user/hidden.service", `[Service]\nType=oneshot\nExecStart=${WORK}\n`);
-  await startJob("systemctl --user -M worker@ start hidden", ["-pProtectHome=yes"]);
-  await endJob("USR2");
-  assert.equal(await works(), false);
+  for (const setting of [
+    "-pProtectHome=yes",
+    "-pCapabilityBoundingSet=~CAP_SETUID",
+    "-pSystemCallFilter=~@privileged",
+  ]) {
+    await startJob("systemctl --user -M worker@ start hidden", [setting]);
+    await endJob("USR2");
+    assert.equal(await works(), false, setting);
+  }
 });

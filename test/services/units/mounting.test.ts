@@ -220,3 +220,26 @@ test("X5: a mount above a member that is masked, or whose condition fails, is no
     assert.equal((await newDriver().ask("probe", { spec })).value, null, at);
   }
 });
+
+test("X5: no unit has a line with noauto mounted over a member", async () => {
+  await machine.write("/etc/fstab", "tmpfs /srv/spare tmpfs noauto\n");
+  await machine.run(["sh", "-c", "mkdir -p /srv/spare/db; systemctl daemon-reload"]);
+  const group = groupWith("{filesystem: tmpfs, type: tmpfs, at: /srv/spare/db}");
+  assert.ok(group.members[0]?.type === "resource");
+  const driver = newDriver();
+  const spec = resourceSpecOf(group, group.members[0], 0);
+  assert.equal((await driver.ask("start", { spec })).value, null);
+  const isHidden = async () => {
+    await machine.run([
+      "systemd-run",
+      "--wait",
+      "-pRequires=srv-spare.mount",
+      "-pAfter=srv-spare.mount",
+      "true",
+    ]);
+    return (await machine.tryRun(["mountpoint", "/srv/spare"])).status === 0;
+  };
+  assert.equal(await isHidden(), false);
+  assert.equal((await driver.ask("stop", { name: spec.name })).value, null);
+  assert.equal(await isHidden(), true);
+});

@@ -14,6 +14,7 @@ const UNITS = {
   "forks.service": `${TASK}RemainAfterExit=yes\nExecStart=sh -c "${WORK} &"\n`,
   "asks.service": `${TASK}ExecStart=systemctl --user start tardy.timer\n`,
   "leads.service": `[Unit]\nOnSuccess=plain.service\nOnFailure=plain.service\n${TASK}ExecStart=sleep 100\n`,
+  "needs.service": "[Unit]\nRequires=plain.service\n[Service]\nExecStart=sleep 1000\n",
   "brief.service": `${TASK}ExecStart=true\n`,
 };
 
@@ -73,6 +74,19 @@ test("G14: with hard proofs, a user's service runs until the member's stop", asy
     (await machine.tryRun(["sh", "-c", `${user.as} systemctl --user is-enabled plain`])).stdout,
     /^disabled/,
   );
+});
+
+test("G14: that stop spares a user's service which another needs", async (t) => {
+  const user = await userManager(t);
+  if (user === null) return;
+  await machine.run(["sh", "-c", `${user.as} systemctl --user start needs`]);
+  const [driver, [start, ...rest]] = [newDriver(), MARKING];
+  await driver.ask(
+    "start",
+    await script(`${user.as} systemctl --user start plain; ${start}`, ...rest, "hard"),
+  );
+  assert.equal((await driver.ask("stop")).value, null);
+  assert.equal(await user.stateOf("plain needs"), "active\nactive\n");
 });
 
 test("G14: a user's brief task is free, unless it starts lasting work", async (t) => {
