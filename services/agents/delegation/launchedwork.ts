@@ -12,6 +12,7 @@ import {
   begunSince,
   type Launcher,
   launchedBy,
+  OF_USERS,
   type Placed,
   refusalOf,
   stillRuns,
@@ -66,7 +67,12 @@ async function workOf(
   if (hasOneServer && all.some(({ member, program }) => isOwn(member) && launcher.server?.test(program)))
     return [];
   // The server may be that of another member, which does not stop with this one.
-  const work = launchedBy(launcher, begunSince(all, since), all).filter(({ member }) => !isOwn(member));
+  const begun = begunSince(all, since);
+  // An order to a user's systemd makes no process in a service that runs already.
+  const older = launcher.name in OF_USERS ? all.filter((each) => !begun.includes(each)) : [];
+  const work = launchedBy(launcher, begun, all).filter(
+    ({ member, cgroup }) => !isOwn(member) && !older.some((each) => each.cgroup === cgroup),
+  );
   if (work.length > 0) await wait(LAUNCH_MS);
   const lasting = work.filter(stillRuns);
   const clients = all.filter(

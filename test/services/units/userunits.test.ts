@@ -15,6 +15,7 @@ const UNITS = {
   "asks.service": `${TASK}ExecStart=systemctl --user start tardy.timer\n`,
   "leads.service": `[Unit]\nOnSuccess=plain.service\nOnFailure=plain.service\n${TASK}ExecStart=sleep 100\n`,
   "needs.service": "[Unit]\nRequires=plain.service\n[Service]\nExecStart=sleep 1000\n",
+  "busy.service": '[Service]\nExecStart=sh -c "while :; do sleep 3 & sleep 0.5; done"\n',
   "brief.service": `${TASK}ExecStart=true\n`,
 };
 
@@ -94,6 +95,7 @@ test("G14: a user's brief task is free, unless it starts lasting work", async (t
   if (user === null) return;
   const driver = newDriver();
   const start = `${user.as} systemctl --user start`;
+  await machine.run(["sh", "-c", `${start} busy; sleep 0.1`]);
   await driver.ask("start", command(`${start} brief; sleep 3; : >/run/passed; ${start} asks; sleep 1000`));
   await until("the refusal", () => driver.exits.length > 0);
   assert.ok(await has("/run/passed"));
