@@ -16,9 +16,8 @@ const VERBS = /^(start|restart|reload-or-restart|enable|reenable)$/;
 const METHODS = /(^|\.)(Start|StartTransient|Restart|ReloadOrRestart)Unit$/;
 const OTHER_MANAGER = /^(--user|--session|--host.*|--machine.*|-[HM].*)$/;
 
-/** The words of a call that may name a unit to start. Pure. */
-export function namesToStart([program = "", ...words]: readonly string[]): string[] {
-  if (words.some((word) => OTHER_MANAGER.test(word))) return [];
+/** The words of a call that may name a unit to start, in whichever manager. Pure. */
+export function namesInOrder([program = "", ...words]: readonly string[]): string[] {
   if (basename(program) !== "systemctl") {
     if (!words.some((word) => METHODS.test(word))) return [];
     return words.flatMap(
@@ -30,6 +29,10 @@ export function namesToStart([program = "", ...words]: readonly string[]): strin
   // A template starts nothing, and would make systemd refuse the question about the others.
   return words.slice(verb + 1).filter((word) => !/^-|^$|@(\.\w+)?$/.test(word));
 }
+
+/** Those of the system's manager. Pure. */
+export const namesToStart = (call: readonly string[]): string[] =>
+  call.slice(1).some((word) => OTHER_MANAGER.test(word)) ? [] : namesInOrder(call);
 
 const WAITS = /^(--(wait|pipe|pty|scope)$|-[qrdG]*[Pt])/;
 const HAS_VALUE =

@@ -20,7 +20,7 @@ import { GUEST_PROGRAMS } from "../unguarded.ts";
 import { PERL_BRIEF_CALLS } from "./briefcalls.ts";
 import { LAUNCHERS } from "./launchers.ts";
 
-const CLIENTS = ["busctl", "dbus-send", "gdbus", ...LAUNCHERS.map(({ name }) => name), ...GUEST_PROGRAMS];
+const CLIENTS = [...LAUNCHERS.map(({ name }) => name), ...GUEST_PROGRAMS];
 const PROGRAM_FOLDERS = ["/bin", "/usr/bin", "/usr/local/bin"];
 /** In place of a cgroup: the newest processes of the machine. A search of all would delay that of the members. */
 export const ANYWHERE = "/";

@@ -4,6 +4,7 @@ import { basename } from "node:path";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { monotonicNow } from "../unit.ts";
+import { namesInOrder } from "./askedunits.ts";
 import { hasHung, order, type State, statesOf, usersWithManager } from "./usermanager.ts";
 
 const STOP_MS: Millis = 30_000;
@@ -45,13 +46,13 @@ const namesIn = (state: State | undefined, lists: readonly string[]): string[] =
   lists.flatMap((key) => state?.[key]?.match(/[^\s"]+/g) ?? []).map((name) => name.replaceAll("\\\\", "\\"));
 const stemOf = (unit = ""): string => unit.replace(/\.\w+$/, "");
 
-/** The units that a call of `systemctl` starts, or the words by which that of `systemd-run` is known. Pure. */
+/** The units that a call starts, or the words by which that of `systemd-run` is known. Pure. */
 export function namesOrderedBy(call: readonly string[]): string[] {
   if (basename(call[0]!) === "systemd-run") return call.map((word) => basename(word.replace(/^--unit=/, "")));
-  const verb = call.findIndex((word) => /^(start|(reload-or-)?restart|(re)?enable|isolate)$/.test(word));
-  const names = verb < 0 ? [] : call.slice(verb + 1).filter((word) => !/^-|^$|@(\.\w+)?$/.test(word));
   // `enable` also takes the path of a unit's file.
-  return names.map((name) => basename(name));
+  return namesInOrder(call.map((word) => (word === "isolate" ? "start" : word))).map((name) =>
+    basename(name),
+  );
 }
 
 /** The units that `systemd-run` has made for a program or name among the words, with their triggers. */
@@ -106,7 +107,7 @@ export async function userUnitsOrdered(
   since: Millis,
 ): Promise<FoundUnit[]> {
   const from = 1000 * (monotonicNow() - (bootNow() - since));
-  const spelt = client === "systemctl" ? names : [];
+  const spelt = client === "systemd-run" ? [] : names;
   const ofUser = async (uid: number): Promise<FoundUnit[]> => {
     // systemd forgets a unit that has ended, and loads it again if it is named.
     const asked = await statesOf(uid, SHOWN, spelt).catch((error) =>

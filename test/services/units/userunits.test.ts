@@ -5,6 +5,7 @@ import { has, machine, newDriver, startUserManager, until } from "./machine.ts";
 import { command, isRunning, MARKING, script } from "./members.ts";
 
 const WORK = "/usr/bin/sleep 3499";
+const MANAGER = "org.freedesktop.systemd1 /org/freedesktop/systemd1 org.freedesktop.systemd1.Manager";
 const TASK = "[Service]\nType=oneshot\n";
 const UNITS = {
   "tardy.service": `[Service]\nExecStartPre=sleep 4\nExecStart=${WORK}\n`,
@@ -44,11 +45,12 @@ test("G14: a user's service that comes late, or by a timer, is stopped and its m
     ["systemctl --user start tardy.timer", "tardy.timer"],
     ["/usr/bin/systemd-run --user --on-active=1h --unit=made sleep 3498", "made.timer"],
     ["systemctl --user start leads", "plain"],
+    [`busctl --user call ${MANAGER} StartUnit ss tardy.timer replace`, "tardy.timer"],
   ] as const) {
     const driver = newDriver();
     await driver.ask("start", command(`sleep 0.5; ${user.as} ${order}; sleep 1000`));
     await until("the refusal", () => driver.exits.length > 0);
-    assert.match(JSON.stringify(driver.exits), /it has system(ctl|d-run) run a program/);
+    assert.match(JSON.stringify(driver.exits), /it has \S+ run a program.*a system unit with User=/);
     assert.match(await user.stateOf(unit), /^(inactive|failed)/);
     assert.equal((await driver.ask("stop")).value, null);
   }
