@@ -11,7 +11,7 @@ import { messageOf } from "../../../errors.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { hasSystemd, systemctl } from "../systemctl.ts";
 import { isOfBoot } from "../unitstate.ts";
-import { namesToStart } from "./askedunits.ts";
+import { namesInOrder, namesToStart } from "./askedunits.ts";
 import { type Call, watchCalls } from "./calls.ts";
 import { removeNewLinks, usersWithManager } from "./usermanager.ts";
 import { bootStartersOf } from "./wrappedunits.ts";
@@ -85,7 +85,8 @@ async function disableAgain(
 
 function unitsNamedBy(words: readonly string[]): string[] {
   const verb = basename(words[0] ?? "") === "systemctl" ? words.findIndex((word) => ENABLES.test(word)) : -1;
-  return verb < 0 ? namesToStart(words) : words.slice(verb + 1).map((word) => basename(word));
+  if (verb >= 0) return words.slice(verb + 1).map((word) => basename(word));
+  return words.includes("--user") ? namesInOrder(words) : namesToStart(words);
 }
 
 export interface Enabler {

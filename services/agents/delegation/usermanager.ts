@@ -1,7 +1,7 @@
 /** Asks and orders a user's own systemd, with that user's rights. */
 
 import { execFile } from "node:child_process";
-import { lstatSync } from "node:fs";
+import { existsSync, lstatSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { promisify } from "node:util";
 import type { Millis } from "../../../consensus/core/types.ts";
@@ -14,6 +14,13 @@ export type State = Readonly<Record<string, string | undefined>>;
 /** The ids of the users whose manager may run. */
 export const usersWithManager = (): number[] =>
   namesIn("/run/user").flatMap((name) => (/^\d+$/.test(name) ? Number(name) : []));
+
+/** Whether the boot starts that user's manager. */
+export const lingers = (uid: number): Promise<boolean> =>
+  promisify(execFile)("id", ["-un", `${uid}`], { timeout: ASK_MS }).then(
+    ({ stdout }) => existsSync(`/var/lib/systemd/linger/${stdout.trim()}`),
+    () => false,
+  );
 
 export const hasHung = (error: { readonly killed?: boolean }): boolean => error.killed === true;
 

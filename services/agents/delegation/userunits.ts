@@ -5,7 +5,7 @@ import type { Millis } from "../../../consensus/core/types.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { monotonicNow } from "../unit.ts";
 import { namesInOrder } from "./askedunits.ts";
-import { hasHung, order, type State, statesOf, usersWithManager } from "./usermanager.ts";
+import { hasHung, lingers, order, type State, statesOf, usersWithManager } from "./usermanager.ts";
 
 const STOP_MS: Millis = 30_000;
 /** A unit's stop may start its follower. */
@@ -23,6 +23,8 @@ const SHOWN = [
   "InactiveExitTimestampMonotonic",
   ...STARTS,
 ];
+const LOADED = ["*.service", "*.timer", "*.socket", "*.path", "*.target"];
+const ROOT = "default.target";
 const WORKS = /\.(service|timer|socket|path)$/;
 
 export interface UserUnit {
@@ -44,6 +46,7 @@ const isAtWork = ({ ActiveState = "", Job }: State): boolean =>
 /** systemctl quotes a name that has a backslash. */
 const namesIn = (state: State | undefined, lists: readonly string[]): string[] =>
   lists.flatMap((key) => state?.[key]?.match(/[^\s"]+/g) ?? []).map((name) => name.replaceAll("\\\\", "\\"));
+const isRoot = ({ Names = "" }: State): boolean => Names.split(" ").includes(ROOT);
 const stemOf = (unit = ""): string => unit.replace(/\.\w+$/, "");
 
 /** The units that a call starts, or the words by which that of `systemd-run` is known. Pure. */
@@ -79,16 +82,18 @@ function reachOf(roots: readonly State[], all: readonly State[]): Set<string | u
  * is exempt, unless the order has named and begun it. Pure.
  */
 function workAmong(all: readonly State[], named: readonly State[], from: number): Omit<FoundUnit, "uid">[] {
-  const isRoot = ({ Names = "" }: State): boolean => Names.split(" ").includes("default.target");
   const isNew = ({ InactiveExitTimestampMonotonic, ActiveState = "" }: State): boolean =>
     Number(InactiveExitTimestampMonotonic) >= from || /^(inactive|failed)$/.test(ActiveState);
-  const [ofManager, ordered] = [reachOf(all.filter(isRoot), all), reachOf(named, all)];
+  const isNamed = (state: State): boolean => named.some(({ Id }) => Id === state.Id);
+  // The order may just have enabled a target.
+  const unordered = all.filter((state) => !(isNamed(state) && isNew(state)));
+  const [ofManager, ordered] = [reachOf(all.filter(isRoot), unordered), reachOf(named, all)];
   const mayHaveAsked =
     named.length === 0 || named.some((state) => state.LoadState === "loaded" && isNew(state));
   return all.flatMap((state) => {
     const { Id: unit = "" } = state;
     const isManagers = ofManager.has(unit) || /^dbus\b/.test(unit);
-    const counts = named.some(({ Id }) => Id === unit)
+    const counts = isNamed(state)
       ? isNew(state) || !isManagers
       : isNew(state) && !isManagers && (ordered.has(unit) || (mayHaveAsked && isAtWork(state)));
     if (!counts || !WORKS.test(unit) || state.LoadState === "not-found") return [];
@@ -113,7 +118,7 @@ export async function userUnitsOrdered(
     const asked = await statesOf(uid, SHOWN, spelt).catch((error) =>
       hasHung(error) ? Promise.reject(error) : [],
     );
-    const loaded = await statesOf(uid, SHOWN, ["*.service", "*.timer", "*.socket", "*.path", "*.target"]);
+    const loaded = await statesOf(uid, SHOWN, LOADED);
     const all = [...new Map([...asked, ...loaded].map((state) => [state.Id, state])).values()];
     return workAmong(all, spelt.length > 0 ? asked : madeFor(names, all), from).map((found) => ({
       ...found,
@@ -135,25 +140,29 @@ export async function atWorkAmong(units: readonly UserUnit[]): Promise<UserUnit[
   return units.filter((_, i) => answers[i]);
 }
 
-/** Without those that their manager starts by itself, or that a running unit outside the list needs or starts. */
-export async function unneededAmong(units: readonly UserUnit[]): Promise<UserUnit[]> {
-  const usersOf = async ({ uid, unit }: UserUnit): Promise<string[]> => {
-    const [state] = await statesOf(uid, ["UnitFileState", ...NEEDS], [unit]);
-    if (state === undefined || unit.includes("*")) return [];
-    if (state.UnitFileState === "enabled") return ["default.target"];
-    const tied = namesIn(state, NEEDS).filter((each) => !each.endsWith(".target"));
-    return (await statesOf(uid, OF_WORK, tied)).flatMap(({ Id, ActiveState }) =>
-      ActiveState === "active" ? Id! : [],
-    );
-  };
-  const users = new Map(
-    await Promise.all(units.map(async (each) => [each, await usersOf(each).catch(() => [])] as const)),
+/** The units that the boot starts in that manager, and the running ones that need or start each other unit. */
+async function usesIn(uid: number): Promise<(unit: string) => string[]> {
+  const all = await statesOf(uid, [...SHOWN, ...NEEDS], LOADED);
+  const ofBoot = (await lingers(uid)) ? reachOf(all.filter(isRoot), all) : new Set();
+  const running = all.flatMap(({ Id = "", ActiveState }) =>
+    ActiveState === "active" && WORKS.test(Id) ? Id : [],
   );
+  const stateOf = (unit: string) => all.find(({ Id }) => Id === unit);
+  return (unit) =>
+    ofBoot.has(unit) ? [ROOT] : namesIn(stateOf(unit), NEEDS).filter((each) => running.includes(each));
+}
+
+/** Without those that the boot starts, or that a running unit outside the list needs or starts. */
+export async function unneededAmong(units: readonly UserUnit[]): Promise<UserUnit[]> {
+  const uids = [...new Set(units.map(({ uid }) => uid))];
+  const uses = await Promise.all(uids.map((uid) => usesIn(uid).catch(() => () => [])));
   let left = [...units];
   // What a spared unit needs is spared too.
   for (const _ of units)
     left = left.filter((each, _, all) =>
-      users.get(each)!.every((user) => all.some(({ uid, unit }) => uid === each.uid && unit === user)),
+      uses[uids.indexOf(each.uid)]!(each.unit).every((user) =>
+        all.some(({ uid, unit }) => uid === each.uid && unit === user),
+      ),
     );
   return left;
 }

@@ -183,12 +183,16 @@ test("X5: a start waits for a mount above its place that systemd has queued", as
         .then((late) => late.awaitMountsAbove("${source}", "${at}", { timeout: 1000, warn() {}, run }))
         .then(() => "free", String).then(console.log)`,
     ]);
-  const hasty = groupWith("{filesystem: tmpfs, type: tmpfs, at: /srv/late/db, startTimeout: 10s}");
-  assert.ok(hasty.members[0]?.type === "resource");
-  const starter = newDriver();
-  const started = await starter.ask("start", { spec: resourceSpecOf(hasty, hasty.members[0], 0) });
-  assert.match(String(started.value), /yet to mount \/srv\/late;/);
-  await starter.ask("stop");
+  for (const member of [
+    "filesystem: tmpfs, type: tmpfs, at: /srv/late/db",
+    "ocf: Filesystem, params: {device: tmpfs, fstype: tmpfs, directory: /srv/late/db}",
+  ]) {
+    const hasty = groupWith(`{${member}, startTimeout: 10s}`);
+    assert.ok(hasty.members[0]?.type === "resource");
+    const [starter, spec] = [newDriver(), resourceSpecOf(hasty, hasty.members[0], 0)];
+    assert.match(String((await starter.ask("start", { spec })).value), /yet to mount \/srv\/late;/);
+    await starter.ask("stop", { name: spec.name });
+  }
   await machine.run(["ln", "-s", "late/db", "/srv/linked"]);
   assert.match(await waitFor("LABEL=db", "/srv/linked"), /yet to mount \/srv\/late;/);
   assert.match(await waitFor("/srv/late", "/srv/bound"), /yet to mount \/srv\/late;/);

@@ -79,6 +79,37 @@ test("G14: with hard proofs, a user's service runs until the member's stop", asy
   );
 });
 
+test("G14: that stop does not wait for a user's long task, and ends its follower", async (t) => {
+  const user = await userManager(t);
+  if (user === null) return;
+  const [driver, [start, ...rest]] = [newDriver(), MARKING];
+  await driver.ask(
+    "start",
+    await script(`${user.as} systemctl --user start --no-block leads; ${start}`, ...rest, "hard"),
+  );
+  assert.equal((await driver.ask("stop")).value, null);
+  assert.doesNotMatch(await user.stateOf("leads plain"), /^activ/m);
+});
+
+test("G14: that stop spares a user's enabled service only if the boot starts it", async (t) => {
+  const user = await userManager(t);
+  if (user === null) return;
+  const [order, lingers] = [`${user.as} systemctl --user`, "/var/lib/systemd/linger/worker"];
+  t.after(() => machine.run(["sh", "-c", `rm -rf ${lingers} ~worker/.config`]));
+  const [start, ...rest] = MARKING;
+  for (const [change, state] of [
+    [`${order} add-wants default.target plain`, "inactive\n"],
+    [`mkdir -p /var/lib/systemd/linger; : >${lingers}`, "active\n"],
+    [`cd ~worker/.config/systemd/user; mv default.target.wants multi-user.target.wants`, "inactive\n"],
+  ]) {
+    await machine.run(["sh", "-c", `${change}; ${order} daemon-reload; ${order} stop plain`]);
+    const driver = newDriver();
+    await driver.ask("start", await script(`${order} start plain; ${start}`, ...rest, "hard"));
+    assert.equal((await driver.ask("stop")).value, null);
+    assert.equal(await user.stateOf("plain"), state, change);
+  }
+});
+
 test("G14: that stop spares a user's service which another needs", async (t) => {
   const user = await userManager(t);
   if (user === null) return;
@@ -122,6 +153,20 @@ test("G14: a member that has asked a user's systemd which then hangs is not repo
     /End that work: systemctl --user .* stop tardy.timer/,
   );
   await user.signal("CONT");
+  await machine.run(["sh", "-c", `${user.as} systemctl --user stop tardy.timer`]);
+  assert.equal((await driver.ask("stop")).value, null);
+});
+
+test("G14: a script that relies on its guard does not stop while its user's task has left a timer", async (t) => {
+  const user = await userManager(t);
+  if (user === null) return;
+  const [driver, [start, ...rest]] = [newDriver(), MARKING];
+  const spec = await script(
+    `${user.as} systemctl --user start asks; sleep 1000 >/dev/null & ${start}`,
+    ...rest,
+  );
+  assert.match(String((await driver.ask("start", spec)).value), /a system unit with User=/);
+  assert.match(String((await driver.ask("stop")).value), /End that work: .* stop tardy.timer/);
   await machine.run(["sh", "-c", `${user.as} systemctl --user stop tardy.timer`]);
   assert.equal((await driver.ask("stop")).value, null);
 });
