@@ -51,6 +51,7 @@ import { CLIENT_FOLDERS, containerNamedBy } from "./namedcontainers.ts";
 import { watchOtherCallers } from "./othercallers.ts";
 import { servicesOrderedBy } from "./supervised.ts";
 import { certainStepsOf, isShell, stepsOf, textsOfCommands } from "./texts.ts";
+import { namesInStep } from "./userunits.ts";
 
 const SYSTEMCTL = fileURLToPath(new URL("./systemctl.sh", import.meta.url));
 const FIRST_LOOK_MS: Millis = 100;
@@ -314,7 +315,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
   };
   const isForOwnServer = ownServerTest();
   const tag = tagOf(watched.runtimeDirectory, spec.name);
-  const called = ({ words: call, phase }: Pick<Call, "words" | "phase">): void => {
+  const called = ({ words: call, phase, ids }: Pick<Call, "words" | "phase"> & Partial<Call>): void => {
     const text = call.join(" ");
     const isOfStart = phase === "start" || isOnTrial || bootNow() < startEnds;
     const isSpelt = phase !== "stop" && unitsStartedBy([text]).some((unit) => spelt.includes(unit));
@@ -341,7 +342,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
       const earlier = asked.get(server);
       asked.set(server, {
         since: earlier?.since ?? (isEarly ? watchedFrom : bootNow() - LAUNCH_MS),
-        services: [...new Set([...(earlier?.services ?? []), ...servicesOrderedBy(call)])],
+        services: [...new Set([...(earlier?.services ?? []), ...servicesOrderedBy(call, ids?.[0])])],
         isUnread: call.length === 1 || earlier?.isUnread === true,
       });
       news.abort();
@@ -369,7 +370,9 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
   if (triggers.length > 0 && hasSystemd()) add("triggers", () => unitsArmedBy(triggers, beganAt, before));
   for (const step of shellSteps) {
     const launcher = launcherAskedBy(step);
-    if (launcher !== undefined && !isForOwnServer(step)) asked.set(launcher, { since: watchedFrom });
+    if (launcher === undefined || isForOwnServer(step)) continue;
+    const services = [...(asked.get(launcher)?.services ?? []), ...namesInStep(launcher.name, step)];
+    asked.set(launcher, { since: watchedFrom, services });
   }
   const ending = new AbortController();
   let isRefusing = false;
@@ -407,8 +410,8 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
   void verdict.then((why) => why !== null && watched.refused(why));
   return {
     started(monitors) {
-      const listener = ({ words }: Call): void => {
-        if (startsLastingWork(words)) called({ words, phase: "start" });
+      const listener = (call: Call): void => {
+        if (startsLastingWork(call.words)) called({ ...call, phase: "start" });
       };
       if (!monitors.over.aborted)
         void watchCalls(monitors.cgroup, { tag: 0, youth, until, listener }, monitors.over);

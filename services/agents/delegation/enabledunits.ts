@@ -13,7 +13,7 @@ import { hasSystemd, systemctl } from "../systemctl.ts";
 import { isOfBoot } from "../unitstate.ts";
 import { namesInOrder, namesToStart } from "./askedunits.ts";
 import { type Call, watchCalls } from "./calls.ts";
-import { removeNewLinks, usersWithManager } from "./usermanager.ts";
+import { disableInManagers } from "./userunits.ts";
 import { bootStartersOf } from "./wrappedunits.ts";
 
 const UNITS = "/etc/systemd/system";
@@ -76,8 +76,7 @@ async function disableAgain(
   names: readonly string[],
   since: number,
 ): Promise<string[]> {
-  if (call.includes("--user"))
-    return (await Promise.all(usersWithManager().map((uid) => removeNewLinks(uid, names, since)))).flat();
+  if (call.includes("--user")) return disableInManagers(names, since);
   const links = await newLinksOf(names, since, call.includes("--global") ? OF_ALL_USERS : UNITS);
   await Promise.all(links.map(removeLink));
   return links.map(unitOf);

@@ -63,14 +63,17 @@ async function newUnitsOf(call: readonly string[], before: UnitRuns, since: Mill
 
 /** A task there may start others, so this goes on while one is at work and `mayGoOn`. */
 async function noteUserUnits(
-  call: readonly string[],
+  { words, ids, begunAt }: Call,
   seen: (units: readonly string[]) => void,
   mayGoOn: () => boolean,
-  since: Millis,
 ) {
   for (let isBusy = true; isBusy; ) {
     await wait(LAUNCH_MS);
-    const units = await userUnitsOrdered(basename(call[0]!), namesOrderedBy(call), since);
+    const units = await userUnitsOrdered(
+      basename(words[0]!),
+      namesOrderedBy(words, ids[0]),
+      begunAt - TICK_MS,
+    );
     seen(units.map(nameOfUserUnit));
     isBusy = mayGoOn() && units.some(({ isAtWork, isPassing }) => isAtWork && isPassing);
   }
@@ -86,7 +89,8 @@ export function watchRequests(
 ): void {
   const before = new Map([...unitRuns()].filter(([unit]) => !ofOthers.includes(unit)));
   const [since, until] = [monotonicNow(), bootNow() + lasts];
-  const listener = ({ words, begunAt }: Call): void => {
+  const listener = (call: Call): void => {
+    const { words } = call;
     const isRequest =
       namesToStart(words).length > 0 ||
       makesUnit(words) ||
@@ -96,9 +100,7 @@ export function watchRequests(
     const isOfUser = (launcherAskedBy(words.join(" "))?.name ?? "") in OF_USERS;
     const mayGoOn = () => !over.aborted && bootNow() < until;
     const noted = (
-      isOfUser
-        ? noteUserUnits(words, seen, mayGoOn, begunAt - TICK_MS)
-        : newUnitsOf(words, before, since).then(seen)
+      isOfUser ? noteUserUnits(call, seen, mayGoOn) : newUnitsOf(words, before, since).then(seen)
     ).catch((error) => caller.warn(`what it has asked of ${words[0]} was not noted: ${messageOf(error)}`));
     noting.set(
       caller.name,

@@ -103,14 +103,15 @@ async function processesSince({ name, runtimeDirectory }: Trial, since: Millis):
 /** Starts the resource, and returns the units and processes outside its guard that may be its own. */
 export async function suspectsOfStart(trial: Trial): Promise<Suspects> {
   const { cgroup, start, warn } = trial;
-  const calls: (readonly string[])[] = [];
+  const seen: Call[] = [];
   const over = new AbortController();
   const tag = tagOf(trial.runtimeDirectory, trial.name);
-  const listener = ({ words }: Call): void => void calls.push(words);
+  const listener = (call: Call): void => void seen.push(call);
   const watch = { tag, youth: 0, until: Number.POSITIVE_INFINITY, listener };
   if (!(await watchCalls(cgroup, watch, over.signal))) warn(UNWATCHED);
   const [before, beganAt, calledAt] = [unitRuns(), bootNow(), monotonicNow()];
   await start().finally(() => over.abort());
+  const calls = seen.map(({ words }) => words);
   const unanswered = (error: unknown): never[] => {
     if (!trial.reliesOnGuard) return [];
     throw new Error(`systemd has not said what it has started for this script: ${messageOf(error)}`);
@@ -144,7 +145,7 @@ export async function suspectsOfStart(trial: Trial): Promise<Suspects> {
   const units = isPopulated(cgroup)
     ? begun.filter((each) => asked.includes(each.unit) || !isOfBoot(each))
     : begun;
-  const { processes, launcher = await orderedSupervisor(trial, calls, beganAt) } = await workOfServers(
+  const { processes, launcher = await orderedSupervisor(trial, seen, beganAt) } = await workOfServers(
     trial,
     texts,
     beganAt,
@@ -155,14 +156,14 @@ export async function suspectsOfStart(trial: Trial): Promise<Suspects> {
 /** A supervisor may need several tries, so a second start would not show whose its service is. */
 async function orderedSupervisor(
   { name: member, runtimeDirectory, reliesOnGuard }: Trial,
-  calls: readonly (readonly string[])[],
+  calls: readonly Call[],
   since: Millis,
 ): Promise<Launcher | undefined> {
-  for (const call of calls) {
+  for (const { words: call, ids } of calls) {
     const launcher = launcherAskedBy(call.join(" ")) ?? launcherOfUnread(call.join(" "));
     const order = launcher && {
       launcher,
-      services: servicesOrderedBy(call),
+      services: servicesOrderedBy(call, ids[0]),
       member,
       runtimeDirectory,
       since,

@@ -46,8 +46,8 @@ export interface OrderedWork {
 }
 
 /** The services that a call tells its supervisor to keep running. Pure. */
-export function servicesOrderedBy(call: readonly string[]): string[] {
-  if (basename(call[0]!) in OF_USERS) return namesOrderedBy(call);
+export function servicesOrderedBy(call: readonly string[], caller?: number): string[] {
+  if (basename(call[0]!) in OF_USERS) return namesOrderedBy(call, caller);
   const order = call[0]!.endsWith("svc") ? /^-\w*u/i : /^((force-)?(re)?start|up?)$/;
   const verb = call.findIndex((word) => order.test(word));
   const mayStartAny =

@@ -1,8 +1,8 @@
 /** Asks and orders a user's own systemd, with that user's rights. */
 
 import { execFile } from "node:child_process";
-import { existsSync, lstatSync } from "node:fs";
-import { basename, dirname } from "node:path";
+import { lstatSync } from "node:fs";
+import { dirname } from "node:path";
 import { promisify } from "node:util";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { namesIn } from "../storage/kernelfiles.ts";
@@ -15,14 +15,23 @@ export type State = Readonly<Record<string, string | undefined>>;
 export const usersWithManager = (): number[] =>
   namesIn("/run/user").flatMap((name) => (/^\d+$/.test(name) ? Number(name) : []));
 
-/** Whether the boot starts that user's manager. */
-export const lingers = (uid: number): Promise<boolean> =>
-  promisify(execFile)("id", ["-un", `${uid}`], { timeout: ASK_MS }).then(
-    ({ stdout }) => existsSync(`/var/lib/systemd/linger/${stdout.trim()}`),
-    () => false,
+/** Empty if there is no such user. */
+const factOf = (user: string, fact: "-u" | "-un"): Promise<string> =>
+  promisify(execFile)("id", [fact, "--", user], { timeout: ASK_MS }).then(
+    ({ stdout }) => stdout.trim(),
+    () => "",
   );
 
-export const hasHung = (error: { readonly killed?: boolean }): boolean => error.killed === true;
+export async function uidOf(user: string): Promise<number | null> {
+  const uid = /^\d*$/.test(user) ? user : await factOf(user, "-u");
+  return uid === "" ? null : Number(uid);
+}
+
+/** Whether the boot starts that user's manager. */
+export const lingers = async (uid: number): Promise<boolean> =>
+  namesIn("/var/lib/systemd/linger").includes(await factOf(`${uid}`, "-un"));
+
+export const hasHung = (error: unknown): boolean => (error as { killed?: boolean }).killed === true;
 
 /** Empty if that user's manager does not run. */
 async function runAs(uid: number, [program, ...args]: readonly string[], timeout = ASK_MS): Promise<string> {
@@ -50,28 +59,20 @@ export async function statesOf(
   return shown.split("\n\n").flatMap((text) => (text === "" ? [] : Object.fromEntries(fieldsOf(text))));
 }
 
-/**
- * Removes the links by which that manager would start units at its own start, if they were made since that wall time
- * and one is among the `names`. The others are then those of its `Also=`. Returns their units.
- */
-export async function removeNewLinks(
-  uid: number,
-  names: readonly string[],
-  since: number,
-): Promise<string[]> {
+/** The links by which one of that user's units wants another, if they were made since that wall time. */
+export async function newLinksIn(uid: number, since: number): Promise<string[]> {
   const path = await order(uid, ["show", "--value", "--property=UnitPath"]);
   const folder = /^(\S+\/user)\.control\s/.exec(path)?.[1];
   if (folder === undefined) return [];
   const search = ["find", `${folder}/`, "-maxdepth", "2", "-type", "l", "-newerct", `@${since / 1000}`];
   // It fails where the user has no such folder.
   const found = await runAs(uid, search).catch((error) => (hasHung(error) ? Promise.reject(error) : ""));
-  const links = found
-    .split("\n")
-    .filter((link) => /\/(basic|default|sockets|timers|paths)\.target\.\w+\//.test(link));
-  const units = links.map((link) => basename(link));
-  if (!names.some((name) => units.includes(name) || units.includes(`${name}.service`))) return [];
+  return found.split("\n").filter((link) => /\.(wants|requires|upholds)$/.test(dirname(link)));
+}
+
+export async function removeLinks(uid: number, links: readonly string[]): Promise<void> {
+  if (links.length === 0) return;
   await runAs(uid, ["rm", "-f", "--", ...links]);
   await runAs(uid, ["sync", "--", ...links.map(dirname)]);
   await order(uid, ["daemon-reload"]);
-  return units;
 }

@@ -1,11 +1,22 @@
 /** What a member has asked of a user's own systemd. Its processes show too little: they come late, or again (G14). */
 
-import { basename } from "node:path";
+import { basename, dirname } from "node:path";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { monotonicNow } from "../unit.ts";
 import { namesInOrder } from "./askedunits.ts";
-import { hasHung, lingers, order, type State, statesOf, usersWithManager } from "./usermanager.ts";
+import { OF_USERS } from "./launchers.ts";
+import {
+  hasHung,
+  lingers,
+  newLinksIn,
+  order,
+  removeLinks,
+  type State,
+  statesOf,
+  uidOf,
+  usersWithManager,
+} from "./usermanager.ts";
 
 const STOP_MS: Millis = 30_000;
 /** A unit's stop may start its follower. */
@@ -49,13 +60,25 @@ const namesIn = (state: State | undefined, lists: readonly string[]): string[] =
 const isRoot = ({ Names = "" }: State): boolean => Names.split(" ").includes(ROOT);
 const stemOf = (unit = ""): string => unit.replace(/\.\w+$/, "");
 
-/** The units that a call starts, or the words by which that of `systemd-run` is known. Pure. */
-export function namesOrderedBy(call: readonly string[]): string[] {
-  if (basename(call[0]!) === "systemd-run") return call.map((word) => basename(word.replace(/^--unit=/, "")));
+/**
+ * The units that a call starts, or the words by which that of `systemd-run` is known. Each is "USER/NAME", with an
+ * empty user if the call ended before its `caller` was read. Pure.
+ */
+export function namesOrderedBy(call: readonly string[], caller?: number): string[] {
+  const user = / (?:-[a-z]*M ?|--machine[= ])([^@\s/]*)@/.exec(call.join(" "))?.[1] || (caller ?? "");
+  const names =
+    basename(call[0]!) === "systemd-run"
+      ? call.map((word) => word.replace(/^--unit=/, ""))
+      : namesInOrder(call.map((word) => (word === "isolate" ? "start" : word)));
   // `enable` also takes the path of a unit's file.
-  return namesInOrder(call.map((word) => (word === "isolate" ? "start" : word))).map((name) =>
-    basename(name),
-  );
+  return names.map((name) => `${user}/${basename(name)}`);
+}
+
+/** The same for a step of a shell's text, because the watcher may miss its call. Pure. */
+export function namesInStep(client: string, step: string): string[] {
+  const words = step.split(/[\s"']+/).filter((word) => /^[\w@:./=\\-]+$/.test(word));
+  const first = client in OF_USERS ? words.findIndex((word) => basename(word) === client) : -1;
+  return first < 0 ? [] : namesOrderedBy(words.slice(first));
 }
 
 /** The units that `systemd-run` has made for a program or name among the words, with their triggers. */
@@ -105,31 +128,57 @@ function workAmong(all: readonly State[], named: readonly State[], from: number)
   });
 }
 
-/** The work of a client's order for these names, in any user's manager. One that hangs may yet obey. */
+async function workIn(uid: number, spelt: readonly string[], words: readonly string[], from: number) {
+  // systemd forgets a unit that has ended, and loads it again if it is named.
+  const asked = await statesOf(uid, SHOWN, spelt).catch((error) =>
+    hasHung(error) ? Promise.reject(error) : [],
+  );
+  const loaded = await statesOf(uid, SHOWN, LOADED);
+  const all = [...asked.filter(({ Id }) => !loaded.some((state) => state.Id === Id)), ...loaded];
+  return workAmong(all, spelt.length > 0 ? asked : madeFor(words, all), from);
+}
+
+/** The work of a client's orders for these names, as `namesOrderedBy` has them. */
 export async function userUnitsOrdered(
   client: string,
   names: readonly string[],
   since: Millis,
 ): Promise<FoundUnit[]> {
   const from = 1000 * (monotonicNow() - (bootNow() - since));
-  const spelt = client === "systemd-run" ? [] : names;
-  const ofUser = async (uid: number): Promise<FoundUnit[]> => {
-    // systemd forgets a unit that has ended, and loads it again if it is named.
-    const asked = await statesOf(uid, SHOWN, spelt).catch((error) =>
-      hasHung(error) ? Promise.reject(error) : [],
-    );
-    const loaded = await statesOf(uid, SHOWN, LOADED);
-    const all = [...new Map([...asked, ...loaded].map((state) => [state.Id, state])).values()];
-    return workAmong(all, spelt.length > 0 ? asked : madeFor(names, all), from).map((found) => ({
-      ...found,
-      uid,
-    }));
+  const orders = names.map((name) => name.split("/") as [user: string, name: string]);
+  const users = [...new Set(orders.map(([user]) => user))];
+  const uids = await Promise.all(users.map(uidOf));
+  async function ofUser(uid: number): Promise<FoundUnit[]> {
+    const words = orders.flatMap(([user, name]) => ((uids[users.indexOf(user)] ?? uid) === uid ? name : []));
+    if (words.length === 0) return [];
+    const spelt = client === "systemd-run" ? [] : words;
+    const found = await workIn(uid, spelt, words, from).catch((error) => (hasHung(error) ? null : []));
+    // A manager that hangs may yet obey.
+    if (found === null)
+      return spelt.map((unit) => ({ uid, unit, isAtWork: true, isOwn: false, isPassing: false }));
+    // An unknown user stands for each in whose manager something has begun.
+    const isMeant = uids.includes(uid) || found.some(({ isOwn }) => isOwn);
+    return isMeant ? found.map((each) => ({ ...each, uid })) : [];
+  }
+  return (await Promise.all(usersWithManager().map(ofUser))).flat();
+}
+
+/**
+ * Removes the links by which a manager would start units at its own start, if they were made since that wall time and
+ * one is among the `names`. The others are then those of its `Also=`. Returns their units.
+ */
+export async function disableInManagers(names: readonly string[], since: number): Promise<string[]> {
+  const disable = async (uid: number): Promise<string[]> => {
+    const links = await newLinksIn(uid, since);
+    if (!links.some((link) => names.some((name) => [name, `${name}.service`].includes(basename(link)))))
+      return [];
+    const all = await statesOf(uid, SHOWN, LOADED);
+    const started = reachOf(all.filter(isRoot), all).add(ROOT);
+    const followed = links.filter((link) => started.has(stemOf(basename(dirname(link)))));
+    await removeLinks(uid, followed);
+    return followed.map((link) => basename(link));
   };
-  const unanswered = (uid: number) =>
-    spelt.map((unit) => ({ uid, unit, isAtWork: true, isOwn: false, isPassing: false }));
-  const users = names.length === 0 ? [] : usersWithManager();
-  const found = users.map((uid) => ofUser(uid).catch((error) => (hasHung(error) ? unanswered(uid) : [])));
-  return (await Promise.all(found)).flat();
+  return (await Promise.all(usersWithManager().map(disable))).flat();
 }
 
 /** Those that run, or will. So does one whose manager runs and gives no answer. */

@@ -106,10 +106,10 @@ afterEach(async () => {
   await machine.tryRun(["systemctl", "disable", "demo.service"]);
 });
 
-/** Starts the systemd of the user `worker`, and returns that user's id. Null, and the test is skipped, if none runs. */
-export async function startUserManager(t: TestContext): Promise<string | null> {
-  await machine.run(["sh", "-c", "id worker || useradd -m worker"]);
-  const uid = (await machine.run(["id", "-u", "worker"])).trim();
+/** Starts a user's systemd, and returns that user's id. Null, and the test is skipped, if none runs. */
+export async function startUserManager(t: TestContext, user = "worker"): Promise<string | null> {
+  await machine.run(["sh", "-c", `id ${user} || useradd -m ${user}`]);
+  const uid = (await machine.run(["id", "-u", user])).trim();
   await machine.tryRun(["systemctl", "start", `user@${uid}`]);
   if (await has(`/run/user/${uid}/systemd/private`)) return uid;
   t.skip("no user manager");

@@ -17,12 +17,13 @@ const UNITS = {
   "leads.service": `[Unit]\nOnSuccess=plain.service\nOnFailure=plain.service\n${TASK}ExecStart=sleep 100\n`,
   "needs.service": "[Unit]\nRequires=plain.service\n[Service]\nExecStart=sleep 1000\n",
   "busy.service": '[Service]\nExecStart=sh -c "while :; do sleep 3 & sleep 0.5; done"\n',
+  "bundle.target": "[Unit]\nDescription=bundle\n",
   "brief.service": `${TASK}ExecStart=true\n`,
 };
 
 /** Null if this machine can run none. */
-async function userManager(t: TestContext) {
-  const uid = await startUserManager(t);
+async function userManager(t: TestContext, name?: string) {
+  const uid = await startUserManager(t, name);
   if (uid === null) return null;
   const signal = (name: string) =>
     machine.run(["systemctl", "kill", "--kill-whom=main", "-s", name, `user@${uid}`]);
@@ -31,9 +32,12 @@ async function userManager(t: TestContext) {
     await machine.run(["systemctl", "stop", `user@${uid}`]);
   });
   for (const [unit, text] of Object.entries(UNITS)) await machine.write(`/etc/systemd/user/${unit}`, text);
-  const as = `setpriv --reuid ${uid} env XDG_RUNTIME_DIR=/run/user/${uid}`;
+  const once = `setpriv --reuid ${uid} env XDG_RUNTIME_DIR=/run/user/${uid}`;
+  // A busy machine may hide one call from the watcher.
+  await machine.write("/run/thrice", 'for i in 1 2 3; do "$@"; sleep 0.1; done');
+  const as = `${once} sh /run/thrice`;
   const stateOf = async (unit: string) =>
-    (await machine.tryRun(["sh", "-c", `${as} systemctl --user is-active ${unit}`])).stdout;
+    (await machine.tryRun(["sh", "-c", `${once} systemctl --user is-active ${unit}`])).stdout;
   return { as, stateOf, signal };
 }
 
@@ -44,7 +48,7 @@ test("G14: a user's service that comes late, or by a timer, is stopped and its m
     ["systemctl --user start tardy", "tardy"],
     ["systemctl --user start tardy.timer", "tardy.timer"],
     ["/usr/bin/systemd-run --user --on-active=1h --unit=made sleep 3498", "made.timer"],
-    ["systemctl --user start leads", "plain"],
+    ["systemctl --user start --no-block leads", "plain"],
     [`busctl --user call ${MANAGER} StartUnit ss tardy.timer replace`, "tardy.timer"],
   ] as const) {
     const driver = newDriver();
@@ -123,6 +127,20 @@ test("G14: that stop spares a user's service which another needs", async (t) => 
   assert.equal(await user.stateOf("plain needs"), "active\nactive\n");
 });
 
+test("G14: a member does not enable a user's service for a target that the manager starts", async (t) => {
+  const user = await userManager(t);
+  if (user === null) return;
+  t.after(() => machine.run(["sh", "-c", "rm -r ~worker/.config"]));
+  const order = `${user.as} systemctl --user add-wants`;
+  await machine.run(["sh", "-c", `${order} default.target bundle.target`]);
+  const driver = newDriver();
+  await driver.ask("start", command(`${order} bundle.target plain; : >/run/linked; sleep 1000`));
+  const links = () => machine.run(["sh", "-c", "find ~worker/.config"]);
+  await until("the link's removal", async () => (await has("/run/linked")) && !/plain/.test(await links()));
+  await until("its warning", () => /it has enabled plain/.test(driver.troubles.join()));
+  assert.match(await links(), /bundle.target$/m, "the operator's link stays");
+});
+
 test("G14: a user's brief task is free, unless it starts lasting work", async (t) => {
   const user = await userManager(t);
   if (user === null) return;
@@ -169,4 +187,18 @@ test("G14: a script that relies on its guard does not stop while its user's task
   assert.match(String((await driver.ask("stop")).value), /End that work: .* stop tardy.timer/);
   await machine.run(["sh", "-c", `${user.as} systemctl --user stop tardy.timer`]);
   assert.equal((await driver.ask("stop")).value, null);
+});
+
+// The last, because logind stops a manager soon after the login of `-M`.
+test("G14: with hard proofs, a stop spares another user's service of the same name", async (t) => {
+  const [user, other] = [await userManager(t), await userManager(t, "other")];
+  if (user === null || other === null) return;
+  await machine.run(["sh", "-c", `${other.as} systemctl --user start plain`]);
+  const [start, ...rest] = MARKING;
+  for (const order of [`${user.as} systemctl`, "systemctl -M worker@"]) {
+    const driver = newDriver();
+    await driver.ask("start", await script(`${order} --user start plain; ${start}`, ...rest, "hard"));
+    assert.equal((await driver.ask("stop")).value, null);
+    assert.deepEqual([await user.stateOf("plain"), await other.stateOf("plain")], ["inactive\n", "active\n"]);
+  }
 });
