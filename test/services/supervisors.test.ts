@@ -102,3 +102,9 @@ test("G14: an order is followed also by a short verb, or if it names no single s
   assert.deepEqual(servicesOrderedBy(["supervisorctl", "update"]), ["all"]);
   assert.deepEqual(servicesOrderedBy(["supervisorctl", "status", "all"]), []);
 });
+
+test("G14: only its own option --scope frees a call of systemd-run to a user's systemd", () => {
+  for (const text of ["systemd-run --user --scope app", "systemd-run -u app --scope --user app"])
+    assert.equal(launcherAskedBy(text), undefined, text);
+  assert.equal(launcherAskedBy("systemd-run --user app --scope read")?.name, "systemd-run");
+});

@@ -347,7 +347,8 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
       });
       news.abort();
     }
-    if (server !== null || !hasSystemd()) return;
+    // The `--user` of a call of `systemd-run` may be its program's.
+    if ((server !== null && program !== "systemd-run") || !hasSystemd()) return;
     if (program === "systemd-run") add(text, lookForSteps(watched, [text], before));
     else if (namesToStart(call).length > 0) {
       watched.asked(namesToStart(call));

@@ -97,7 +97,8 @@ function requestOf(client: string): RegExp {
 /** The clients of a user's own systemd. A scope keeps its caller's tag. */
 export const OF_USERS = {
   systemctl: /(^|[\s/])systemctl\s(?=.*--user)(.*\s)?(start|(reload-or-)?restart|isolate|--now)(\s|$)/,
-  "systemd-run": /(^|[\s/])systemd-run\s(?!.*--scope)(.*\s)?--user\s/,
+  "systemd-run":
+    /(^|[\s/])systemd-run\s(?!((-[upE]|--unit|--slice) [^-]\S* |-\S+ )*--scope\s)(.*\s)?--user\s/,
   busctl: /(^|[\s/])busctl\s(?=.*--user).*\s(Start|(ReloadOr)?Restart|StartTransient)Unit\s/,
   "dbus-send": /(^|[\s/])dbus-send\s(?!.*--(system|bus|peer)\b).*\.(Start|(ReloadOr)?Restart)Unit\s/,
   gdbus: /(^|[\s/])gdbus\s(?=.*(--session|-e)\s).*\.(Start|(ReloadOr)?Restart|StartTransient)Unit\s/,

@@ -99,9 +99,11 @@ export function watchRequests(
     if (!isRequest || bootNow() > until) return;
     const isOfUser = (launcherAskedBy(words.join(" "))?.name ?? "") in OF_USERS;
     const mayGoOn = () => !over.aborted && bootNow() < until;
-    const noted = (
-      isOfUser ? noteUserUnits(call, seen, mayGoOn) : newUnitsOf(words, before, since).then(seen)
-    ).catch((error) => caller.warn(`what it has asked of ${words[0]} was not noted: ${messageOf(error)}`));
+    // The `--user` of a call of `systemd-run` may be its program's.
+    const ofSystem = newUnitsOf(words, before, since).then(seen);
+    const noted = Promise.all([ofSystem, isOfUser && noteUserUnits(call, seen, mayGoOn)]).catch((error) =>
+      caller.warn(`what it has asked of ${words[0]} was not noted: ${messageOf(error)}`),
+    );
     noting.set(
       caller.name,
       Promise.resolve(noting.get(caller.name)).then(() => noted),
