@@ -13,7 +13,8 @@ import { hasSystemd, systemctl } from "../systemctl.ts";
 import { isOfBoot } from "../unitstate.ts";
 import { namesInOrder, namesToStart } from "./askedunits.ts";
 import { type Call, watchCalls } from "./calls.ts";
-import { disableInManagers } from "./userunits.ts";
+import { newLinksIn, order, removeLinks, usersWithManager } from "./usermanager.ts";
+import { startedByManager } from "./userunits.ts";
 import { bootStartersOf } from "./wrappedunits.ts";
 
 const UNITS = "/etc/systemd/system";
@@ -35,26 +36,52 @@ async function pathsIn(folders: readonly string[]): Promise<string[]> {
 }
 
 const isOfRunlevel = (link: string): boolean => RUNLEVELS.includes(dirname(link));
+const ownerOf = (link: string): string => basename(dirname(link)).replace(OF_LINKS, "");
 const unitOf = (link: string): string =>
   isOfRunlevel(link) ? `${basename(link).replace(/^S\d\d/, "")}.service` : basename(link);
 
-/** The links by which the boot starts these units and their `Also=`, if they were made since that wall time. */
+/** Those of the links that `systemctl enable` makes for these names. `textOf` reads a unit's files. */
+async function linksFor(
+  names: readonly string[],
+  links: readonly string[],
+  textOf: (unit: string) => Promise<string>,
+) {
+  const units = new Set(links.length === 0 ? [] : names.filter((name) => !name.startsWith("-")));
+  for (const unit of units) {
+    // A file's heading has the name that an alias stands for.
+    const lines = (await textOf(unit).catch(() => "")).matchAll(/^Also *=(.*)|^# \/\S*\/(\S+)$/gm);
+    for (const [, also, own] of lines)
+      for (const name of (also ?? own!).match(/\S+/g) ?? []) if (!name.endsWith(".conf")) units.add(name);
+  }
+  const has = (unit: string): boolean => units.has(unit) || units.has(unit.replace(/\.service$/, ""));
+  // A template may have a DefaultInstance=.
+  const isBare = (unit: string): boolean =>
+    names.some((name) => /@(\.\w+)?$/.test(name) && unit.startsWith(name.replace(/@.*/, "@")));
+  return links.filter((link) => has(unitOf(link)) || isBare(unitOf(link)));
+}
+
+/** The links by which the boot starts these units, if they were made since that wall time. */
 async function newLinksOf(names: readonly string[], since: number, top: string): Promise<string[]> {
   const folders = (await pathsIn([top])).filter((path) => OF_LINKS.test(path));
   const all = await pathsIn([...folders, ...RUNLEVELS]);
-  const linksOf = (units: readonly string[]) =>
-    all.filter((link) => units.some((unit) => [unit, `${unit}.service`].includes(unitOf(link))));
-  const texts = await Promise.all(linksOf(names).map((link) => readFile(link, "utf8").catch(() => "")));
-  const also = [...texts.join("\n").matchAll(/^Also *=(.*)/gm)].flatMap((line) => line[1]!.split(/\s+/));
-  const links = linksOf([...names, ...also]);
-  const made = await Promise.all(links.map((link) => lstat(link).catch(() => null)));
-  const added = links.filter((_, i) => (made[i]?.ctimeMs ?? 0) >= since);
-  const atBoot = await Promise.all(added.map(isFollowedAtBoot));
-  return added.filter((_, i) => atBoot[i]);
+  const made = await Promise.all(all.map((link) => lstat(link).catch(() => null)));
+  const added = all.filter((_, i) => (made[i]?.ctimeMs ?? 0) >= since);
+  const own = await linksFor(names, added, (unit) =>
+    top === UNITS ? systemctl(["cat", "--", unit]) : textOfGlobal(unit),
+  );
+  const atBoot = await Promise.all(own.map(isFollowedAtBoot));
+  return own.filter((_, i) => atBoot[i]);
+}
+
+function textOfGlobal(unit: string): Promise<string> {
+  const file = /\.\w+$/.test(unit) ? unit : `${unit}.service`;
+  return Promise.any(
+    [OF_ALL_USERS, "/usr/lib/systemd/user"].map((folder) => readFile(join(folder, file), "utf8")),
+  );
 }
 
 async function isFollowedAtBoot(link: string): Promise<boolean> {
-  const owner = basename(dirname(link)).replace(OF_LINKS, "");
+  const owner = ownerOf(link);
   return (
     isOfRunlevel(link) ||
     link.startsWith(OF_ALL_USERS) ||
@@ -70,13 +97,25 @@ async function removeLink(link: string): Promise<void> {
   await folder?.sync().finally(() => folder.close());
 }
 
+async function disableOfUser(uid: number, names: readonly string[], since: number): Promise<string[]> {
+  const links = await linksFor(names, await newLinksIn(uid, since), (unit) =>
+    order(uid, ["cat", "--", unit]),
+  );
+  if (links.length === 0) return [];
+  const started = await startedByManager(uid);
+  const followed = links.filter((link) => started.has(ownerOf(link)));
+  await removeLinks(uid, followed);
+  return followed.map(unitOf);
+}
+
 /** Returns the units that it has taken out of the boot. A user's manager that lingers is a part of that. */
 async function disableAgain(
   call: readonly string[],
   names: readonly string[],
   since: number,
 ): Promise<string[]> {
-  if (call.includes("--user")) return disableInManagers(names, since);
+  if (call.includes("--user"))
+    return (await Promise.all(usersWithManager().map((uid) => disableOfUser(uid, names, since)))).flat();
   const links = await newLinksOf(names, since, call.includes("--global") ? OF_ALL_USERS : UNITS);
   await Promise.all(links.map(removeLink));
   return links.map(unitOf);

@@ -1,22 +1,12 @@
 /** What a member has asked of a user's own systemd. Its processes show too little: they come late, or again (G14). */
 
-import { basename, dirname } from "node:path";
+import { basename } from "node:path";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { monotonicNow } from "../unit.ts";
 import { namesInOrder } from "./askedunits.ts";
 import { OF_USERS } from "./launchers.ts";
-import {
-  hasHung,
-  lingers,
-  newLinksIn,
-  order,
-  removeLinks,
-  type State,
-  statesOf,
-  uidOf,
-  usersWithManager,
-} from "./usermanager.ts";
+import { hasHung, lingers, order, type State, statesOf, uidOf, usersWithManager } from "./usermanager.ts";
 
 const STOP_MS: Millis = 30_000;
 /** A unit's stop may start its follower. */
@@ -163,22 +153,10 @@ export async function userUnitsOrdered(
   return (await Promise.all(usersWithManager().map(ofUser))).flat();
 }
 
-/**
- * Removes the links by which a manager would start units at its own start, if they were made since that wall time and
- * one is among the `names`. The others are then those of its `Also=`. Returns their units.
- */
-export async function disableInManagers(names: readonly string[], since: number): Promise<string[]> {
-  const disable = async (uid: number): Promise<string[]> => {
-    const links = await newLinksIn(uid, since);
-    if (!links.some((link) => names.some((name) => [name, `${name}.service`].includes(basename(link)))))
-      return [];
-    const all = await statesOf(uid, SHOWN, LOADED);
-    const started = reachOf(all.filter(isRoot), all).add(ROOT);
-    const followed = links.filter((link) => started.has(stemOf(basename(dirname(link)))));
-    await removeLinks(uid, followed);
-    return followed.map((link) => basename(link));
-  };
-  return (await Promise.all(usersWithManager().map(disable))).flat();
+/** The units that this user's manager starts by itself. */
+export async function startedByManager(uid: number): Promise<ReadonlySet<string | undefined>> {
+  const all = await statesOf(uid, SHOWN, LOADED);
+  return reachOf(all.filter(isRoot), all).add(ROOT);
 }
 
 /** Those that run, or will. So does one whose manager runs and gives no answer. */

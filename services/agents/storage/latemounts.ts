@@ -22,6 +22,7 @@ const SHOWN = [
   ...["Job", "LoadState", "ActiveState", "WantedBy", "RequiredBy", "DropInPaths", "FragmentPath"],
   ...["UnitFileState", "ConditionResult", "ConditionTimestamp"],
 ];
+const OF_PACKAGE = /^FragmentPath=(\/usr)?\/lib\//m;
 const LOOK_MS = 250;
 /** Of the start's time. The rest is for the mount itself. */
 const GIVE_UP_AFTER = 0.75;
@@ -44,7 +45,7 @@ function isMissed(shown: string): boolean {
     return false;
   if (has(/^ActiveState=failed$/)) return true;
   // A package's unit may have come after the boot, as that for /var/lib/machines does.
-  const isPackages = has(/^FragmentPath=(\/usr)?\/lib\//) && !has(/^UnitFileState=enabled$/);
+  const isPackages = has(OF_PACKAGE) && !has(/^UnitFileState=enabled$/);
   return !isPackages && !(has(/^ConditionResult=no$/) && has(/^ConditionTimestamp=\w/));
 }
 
@@ -78,21 +79,28 @@ export async function whyMountIsMissed(
   return due === null || due.isQueued ? null : describe(due.place);
 }
 
-/** Has systemd skip each other mount above that place while something is mounted there, as one with `noauto`. */
-async function barMountsAbove(written: string, { run }: Operation): Promise<void> {
+/**
+ * Has each other mount above that place fail while something is mounted there, as one with `noauto`. If it were only
+ * skipped, a job that needs it would work on the bare folder.
+ */
+async function barMountsAbove(written: string, { run, warn }: Operation): Promise<void> {
   const units = hasSystemd() ? unmountedUnits() : [];
   if (units.length === 0) return;
   const at = await mountPointOf(written, run);
   const name = `leasehold-below-${createHash("sha256").update(at).digest("hex").slice(0, 16)}.conf`;
-  const files = andAbove(dirname(at))
-    .map(mountUnitOf)
-    .flatMap((unit) => (units.includes(unit) ? `/run/systemd/system/${unit}.d/${name}` : []))
-    .filter((file) => !existsSync(file));
-  for (const file of files) {
-    await mkdir(dirname(file), { recursive: true });
-    await writeFile(file, `[Unit]\nConditionPathIsMountPoint=!${at.replaceAll("%", "%%")}\n`);
+  for (const place of andAbove(dirname(at)).filter((each) => units.includes(mountUnitOf(each)))) {
+    const file = `/run/systemd/system/${mountUnitOf(place)}.d/${name}`;
+    if (!existsSync(file)) {
+      await mkdir(dirname(file), { recursive: true });
+      await writeFile(file, `[Unit]\nAssertPathIsMountPoint=!${at.replaceAll("%", "%%")}\n`);
+      await systemctl(["daemon-reload"]);
+    }
+    const shown = await systemctl(["show", "-pLoadState,FragmentPath", "--", mountUnitOf(place)]);
+    if (/^LoadState=loaded/m.test(shown) && !OF_PACKAGE.test(shown))
+      warn(
+        `a mount of ${place} would hide ${at}, so it fails, as do units that need it; mount it or remove its line`,
+      );
   }
-  if (files.length > 0) await systemctl(["daemon-reload"]);
 }
 
 /** Waits for those that are queued, and throws for those that the boot has missed. */

@@ -451,3 +451,26 @@ test("X3: a package's helper that a stop merely ends is not the member's service
   const member = await script(START, `${STOP}; systemctl stop login@7.service`, STATUS, "hard");
   assert.equal((await newDriver().ask("probe", member)).value, null);
 });
+
+for (const [how, file, install, link] of [
+  ["by Also= alone", "lead.service", "Also=behind.service", "behind.service"],
+  [
+    "as a default instance",
+    "many@.service",
+    "WantedBy=multi-user.target\nDefaultInstance=one",
+    "many@one.service",
+  ],
+] as const)
+  test(`G14: a unit that a script enables ${how} is out of the boot`, async () => {
+    await machine.write(
+      "/etc/systemd/system/behind.service",
+      "[Service]\nExecStart=true\n[Install]\nWantedBy=multi-user.target\n",
+    );
+    await machine.write(`/etc/systemd/system/${file}`, `[Service]\nExecStart=true\n[Install]\n${install}\n`);
+    await machine.run(["sh", "-c", STOP]);
+    const driver = newDriver();
+    await driver.ask("start", await script(`${SYSTEMCTL} enable ${file}; ${START}`, STOP, STATUS, "hard"));
+    await until("its warning", () => driver.troubles.join().includes(`it has enabled ${link}`));
+    assert.equal(await holds(`[ -L ${WANTS}/${link} ]`), false);
+    await driver.ask("stop");
+  });

@@ -233,17 +233,10 @@ test("X5: no unit has a line with noauto mounted over a member", async () => {
   const driver = newDriver();
   const spec = resourceSpecOf(group, group.members[0], 0);
   assert.equal((await driver.ask("start", { spec })).value, null);
-  const isHidden = async () => {
-    await machine.run([
-      "systemd-run",
-      "--wait",
-      "-pRequires=srv-spare.mount",
-      "-pAfter=srv-spare.mount",
-      "true",
-    ]);
-    return (await machine.tryRun(["mountpoint", "/srv/spare"])).status === 0;
-  };
-  assert.equal(await isHidden(), false);
+  const job = ["systemd-run", "--wait", "-pRequires=srv-spare.mount", "-pAfter=srv-spare.mount", "true"];
+  assert.match(driver.troubles.join(), /a mount of \/srv\/spare would hide \/srv\/spare\/db/);
+  assert.notEqual((await machine.tryRun(job)).status, 0, "it would work on the bare folder");
+  assert.notEqual((await machine.tryRun(["mountpoint", "/srv/spare"])).status, 0);
   assert.equal((await driver.ask("stop", { name: spec.name })).value, null);
-  assert.equal(await isHidden(), true);
+  await machine.run(job);
 });
