@@ -3,7 +3,7 @@
  * its group may lose those proofs.
  */
 
-import { basename } from "node:path";
+import { existsSync } from "node:fs";
 import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
@@ -42,8 +42,6 @@ export const requestsNoted = (name: string) => noting.get(name);
 
 /** With what those pull in. `since` is by systemd's clock. */
 async function newUnitsOf(call: readonly string[], before: UnitRuns, since: Millis): Promise<string[]> {
-  if (!hasSystemd()) return [];
-  await wait(LAUNCH_MS);
   if (makesUnit(call)) {
     const made = (await unitsBegunSince(before)).filter(
       (each) => each.isTransient && asksFor(call.join(" "), each),
@@ -61,22 +59,22 @@ async function newUnitsOf(call: readonly string[], before: UnitRuns, since: Mill
   return [...asked, ...servers, ...armed].filter((unit) => !before.has(unit) || disabled.includes(unit));
 }
 
-/** A task there may start others, so this goes on while one is at work and `mayGoOn`. */
-async function noteUserUnits(
-  { words, ids, begunAt }: Call,
-  seen: (units: readonly string[]) => void,
-  mayGoOn: () => boolean,
-) {
-  for (let isBusy = true; isBusy; ) {
-    await wait(LAUNCH_MS);
-    const units = await userUnitsOrdered(
-      basename(words[0]!),
-      namesOrderedBy(words, ids[0]),
-      begunAt - TICK_MS,
-    );
-    seen(units.map(nameOfUserUnit));
-    isBusy = mayGoOn() && units.some(({ isAtWork, isPassing }) => isAtWork && isPassing);
-  }
+/** The units that a call has led to so far. It is `isOpen` while a user's task is at work, which may start others. */
+async function lookAt({ words, ids, begunAt }: Call, before: UnitRuns, since: Millis) {
+  const client = launcherAskedBy(words.join(" "))?.name ?? "";
+  // The `--user` of a call of `systemd-run` may be its program's.
+  const [ofSystem, ofUsers] = await Promise.all([
+    newUnitsOf(words, before, since),
+    client in OF_USERS ? userUnitsOrdered(client, namesOrderedBy(words, ids[0]), begunAt - TICK_MS) : [],
+  ]);
+  return {
+    units: [...ofSystem, ...ofUsers.map(nameOfUserUnit)],
+    hasArrived:
+      ofSystem.length > 0 ||
+      ofUsers.some(({ isAtWork }) => isAtWork) ||
+      !(makesUnit(words) || client in OF_USERS),
+    isOpen: ofUsers.some(({ isAtWork, isPassing }) => isAtWork && isPassing),
+  };
 }
 
 /** `seen` gets each request, with the units that it starts. One may come after the start has ended. */
@@ -89,6 +87,17 @@ export function watchRequests(
 ): void {
   const before = new Map([...unitRuns()].filter(([unit]) => !ofOthers.includes(unit)));
   const [since, until] = [monotonicNow(), bootNow() + lasts];
+  async function note(call: Call): Promise<void> {
+    if (!hasSystemd()) return seen([]);
+    for (let goesOn = true; goesOn; ) {
+      await wait(LAUNCH_MS);
+      // A slow login may keep the client from giving its order.
+      const isCalling = existsSync(`/proc/${call.pid}`);
+      const { units, hasArrived, isOpen } = await lookAt(call, before, since);
+      seen(units);
+      goesOn = (isOpen || (isCalling && !hasArrived)) && !over.aborted && bootNow() < until;
+    }
+  }
   const listener = (call: Call): void => {
     const { words } = call;
     const isRequest =
@@ -97,11 +106,7 @@ export function watchRequests(
       launcherAskedBy(words.join(" ")) ||
       guestServerAskedBy(words);
     if (!isRequest || bootNow() > until) return;
-    const isOfUser = (launcherAskedBy(words.join(" "))?.name ?? "") in OF_USERS;
-    const mayGoOn = () => !over.aborted && bootNow() < until;
-    // The `--user` of a call of `systemd-run` may be its program's.
-    const ofSystem = newUnitsOf(words, before, since).then(seen);
-    const noted = Promise.all([ofSystem, isOfUser && noteUserUnits(call, seen, mayGoOn)]).catch((error) =>
+    const noted = note(call).catch((error) =>
       caller.warn(`what it has asked of ${words[0]} was not noted: ${messageOf(error)}`),
     );
     noting.set(

@@ -429,12 +429,12 @@ test("G14: systemd-run is not taken for a user's if its program has the option -
     "for i in 1 2 3; do $(echo /usr/bin/systemd-)run perl -e sleep -- --user mysql; sleep 0.1; done";
   const [start, ...rest] = MARKING;
   const runs = () => isRunning(".*perl -e sleep -- --user mysql");
-  const [driver, other] = [newDriver(), newDriver()];
+  const driver = newDriver();
   await driver.ask("start", await script(`${call}; ${start}`, ...rest, "hard"));
   assert.equal(await runs(), true);
   await driver.ask("stop");
   assert.equal(await runs(), false);
-  await other.ask("start", command(`${call}; sleep 1000`));
-  await until("its refusal", () => other.exits.length > 0);
-  assert.match(other.exits[0]!.why, /it has systemd run run-/);
+  await driver.ask("start", command(`${call}; sleep 2; ${call}; sleep 1000`));
+  await until("its refusal", () => driver.exits.length > 0);
+  assert.match(driver.exits[0]!.why, /it has systemd run run-/);
 });

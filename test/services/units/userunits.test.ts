@@ -26,7 +26,7 @@ async function userManager(t: TestContext, name?: string) {
   const uid = await startUserManager(t, name);
   if (uid === null) return null;
   const signal = (name: string) =>
-    machine.run(["systemctl", "kill", "--kill-whom=main", "-s", name, `user@${uid}`]);
+    machine.tryRun(["systemctl", "kill", "--kill-whom=main", "-s", name, `user@${uid}`]);
   t.after(async () => {
     await signal("CONT");
     await machine.run(["systemctl", "stop", `user@${uid}`]);
@@ -189,7 +189,7 @@ test("G14: a script that relies on its guard does not stop while its user's task
   assert.equal((await driver.ask("stop")).value, null);
 });
 
-// The last, because logind stops a manager soon after the login of `-M`.
+// These come last, because logind stops a manager soon after the login of `-M`.
 test("G14: with hard proofs, a stop spares another user's service of the same name", async (t) => {
   const [user, other] = [await userManager(t), await userManager(t, "other")];
   if (user === null || other === null) return;
@@ -201,4 +201,19 @@ test("G14: with hard proofs, a stop spares another user's service of the same na
     assert.equal((await driver.ask("stop")).value, null);
     assert.deepEqual([await user.stateOf("plain"), await other.stateOf("plain")], ["inactive\n", "active\n"]);
   }
+});
+
+test("G14: with hard proofs, an order counts that a slow login has held up", async (t) => {
+  if ((await userManager(t)) === null) return;
+  await machine.run([
+    "sed",
+    "-i",
+    "1i account optional pam_exec.so /bin/sleep 3",
+    "/etc/pam.d/common-account",
+  ]);
+  const [driver, [start, ...rest]] = [newDriver(), MARKING];
+  await driver.ask("start", await script(`systemd-run --user -M worker@ ${WORK}; ${start}`, ...rest, "hard"));
+  await until("the service", () => isRunning(WORK));
+  assert.equal((await driver.ask("stop")).value, null);
+  assert.equal(await isRunning(WORK), false);
 });
