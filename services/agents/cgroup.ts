@@ -134,6 +134,12 @@ export async function emptyCgroup(paths: Cgroups, timeout: number): Promise<void
   );
 }
 
+/** Ends what the stop of a unit has left in these cgroups, as with KillMode=process. SIGTERM comes first. */
+export async function endRemains(paths: readonly string[], timeout: number): Promise<void> {
+  for (const path of paths) signalAll(path, "SIGTERM");
+  if (!(await waitEmpty(paths, timeout))) await emptyCgroup(paths, timeout);
+}
+
 /** Calls back when a cgroup becomes empty or populated. Returns a function that stops watching. */
 export function watchEvents(paths: Cgroups, changed: () => void): () => void {
   const ends = each(paths).map((path) => {

@@ -2,6 +2,7 @@
 import { existsSync, lstatSync, readdirSync, readlinkSync } from "node:fs";
 import { join } from "node:path";
 import type { Millis } from "../../../consensus/core/types.ts";
+import { endRemains } from "../cgroup.ts";
 import { hasOwnGuard } from "../reserved.ts";
 import { systemctl } from "../systemctl.ts";
 import { runs as isRunning, sharedStates, type UnitState, unitStates } from "../unit.ts";
@@ -16,6 +17,8 @@ const RUN_PREFIX = "invocation:";
 const TRANSIENT = "/run/systemd/transient";
 /** What `systemd-run --on-active=` and its like make. It starts the service of its name, however much later. */
 const TRIGGER = /\.(timer|path|socket)$/;
+
+const REMAINS_MS: Millis = 3000;
 
 export const isTrigger = (unit: string): boolean => TRIGGER.test(unit);
 export const serviceOf = (unit: string): string => unit.replace(TRIGGER, ".service");
@@ -146,6 +149,10 @@ export async function refuseUnits(
     await stop()
       .catch(kill)
       .catch(() => {});
+  const remains = units.flatMap(({ unit, state }) =>
+    state !== undefined && unit.endsWith(".service") && !spared.has(unit) ? state.cgroup : [],
+  );
+  await endRemains(remains, REMAINS_MS).catch(() => {});
   const unstopped = names.filter((unit) => unitRuns().has(unit));
   // The parts of a unit come with it.
   const parts = units.flatMap(({ state }) => [...(state?.parts.keys() ?? [])]);

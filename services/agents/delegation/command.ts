@@ -315,7 +315,12 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
   };
   const isForOwnServer = ownServerTest();
   const tag = tagOf(watched.runtimeDirectory, spec.name);
-  const called = ({ words: call, phase, ids }: Pick<Call, "words" | "phase"> & Partial<Call>): void => {
+  const called = ({
+    words: call,
+    phase,
+    ids,
+    begunAt = bootNow(),
+  }: Pick<Call, "words" | "phase"> & Partial<Call>): void => {
     const text = call.join(" ");
     const isOfStart = phase === "start" || isOnTrial || bootNow() < startEnds;
     const isSpelt = phase !== "stop" && unitsStartedBy([text]).some((unit) => spelt.includes(unit));
@@ -339,9 +344,10 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
     if (server !== null) {
       // The news of a call during the start can be late, because the node is busiest then.
       const isEarly = bootNow() < watchedFrom + NEWS_MS;
+      const calledAt = Math.max(bootNow() - NEWS_MS, Math.min(bootNow() - LAUNCH_MS, begunAt));
       const earlier = asked.get(server);
       asked.set(server, {
-        since: earlier?.since ?? (isEarly ? watchedFrom : bootNow() - LAUNCH_MS),
+        since: earlier?.since ?? (isEarly ? watchedFrom : calledAt),
         services: [...new Set([...(earlier?.services ?? []), ...servicesOrderedBy(call, ids?.[0])])],
         isUnread: call.length === 1 || earlier?.isUnread === true,
       });

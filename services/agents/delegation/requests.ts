@@ -8,9 +8,10 @@ import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
+import { endRemains, isPopulated } from "../cgroup.ts";
 import { hasOwnGuard } from "../reserved.ts";
 import { hasSystemd, isShuttingDown, systemctl } from "../systemctl.ts";
-import { monotonicNow, unitStates } from "../unit.ts";
+import { monotonicNow, type UnitState, unitStates } from "../unit.ts";
 import { isDisabled, listProperty } from "../unitstate.ts";
 import { armedAmong, namesToStart, needsOf, servicesAskedBy } from "./askedunits.ts";
 import { serviceOf, type UnitRuns, unitRuns, unitsAtWork, unitsBegunSince } from "./begununits.ts";
@@ -137,8 +138,12 @@ export async function stopLeftUnits(asked: readonly string[], timeout: Millis): 
 async function stopSystemUnits(asked: readonly string[], timeout: Millis): Promise<string[]> {
   const others = asked.filter((unit) => !hasOwnGuard(unit));
   if (others.length === 0) return [];
-  let left = [...(await unitStates(others))].flatMap(([unit, state]) =>
-    (state.busy || !["inactive", "failed"].includes(state.active)) && !isMachinesOwn(unit, state) ? unit : [],
+  const states = await unitStates(others);
+  const cgroupsOf = (unit: string): string[] => (unit.endsWith(".service") ? [states.get(unit)!.cgroup] : []);
+  const isAtWork = (unit: string, { busy, active }: UnitState): boolean =>
+    busy || !["inactive", "failed"].includes(active) || isPopulated(cgroupsOf(unit));
+  let left = [...states].flatMap(([unit, state]) =>
+    isAtWork(unit, state) && !isMachinesOwn(unit, state) ? unit : [],
   );
   const users = new Map(await Promise.all(left.map(async (unit) => [unit, await usersOf(unit)] as const)));
   // What a spared unit needs is spared too.
@@ -153,5 +158,6 @@ async function stopSystemUnits(asked: readonly string[], timeout: Millis): Promi
     );
   }
   if (left.length > 0) await systemctl(["stop", "--", ...left], timeout);
+  await endRemains(left.flatMap(cgroupsOf), timeout);
   return left;
 }

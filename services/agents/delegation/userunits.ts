@@ -3,6 +3,7 @@
 import { basename } from "node:path";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
+import { cgroupMount, endRemains, isPopulated } from "../cgroup.ts";
 import { monotonicNow } from "../unit.ts";
 import { namesInOrder } from "./askedunits.ts";
 import { OF_USERS } from "./launchers.ts";
@@ -12,7 +13,7 @@ const STOP_MS: Millis = 30_000;
 /** A unit's stop may start its follower. */
 const STOP_ROUNDS = 4;
 const STARTS = ["Requires", "Wants", "BindsTo", "Upholds", "Triggers", "OnSuccess", "OnFailure"];
-const OF_WORK = ["Id", "ActiveState", "Job", "UnitFileState"];
+const OF_WORK = ["Id", "ActiveState", "Job", "UnitFileState", "ControlGroup"];
 const NEEDS = ["RequiredBy", "BoundBy", "TriggeredBy"];
 const SHOWN = [
   ...OF_WORK,
@@ -48,6 +49,9 @@ const isAtWork = ({ ActiveState = "", Job }: State): boolean =>
 const namesIn = (state: State | undefined, lists: readonly string[]): string[] =>
   lists.flatMap((key) => state?.[key]?.match(/[^\s"]+/g) ?? []).map((name) => name.replaceAll("\\\\", "\\"));
 const isRoot = ({ Names = "" }: State): boolean => Names.split(" ").includes(ROOT);
+/** It has not been active since before that time. */
+const isNewSince = (from: number, { InactiveExitTimestampMonotonic, ActiveState = "" }: State): boolean =>
+  Number(InactiveExitTimestampMonotonic) >= from || /^(inactive|failed)$/.test(ActiveState);
 const stemOf = (unit = ""): string => unit.replace(/\.\w+$/, "");
 
 /**
@@ -71,9 +75,11 @@ export function namesInStep(client: string, step: string): string[] {
   return first < 0 ? [] : namesOrderedBy(words.slice(first));
 }
 
-/** The units that `systemd-run` has made for a program or name among the words, with their triggers. */
-function madeFor(words: readonly string[], all: readonly State[]): State[] {
-  const made = all.filter(({ UnitFileState }) => UnitFileState === "transient");
+/** The units that `systemd-run` has made since `from` for a program or name among the words, with their triggers. */
+function madeFor(words: readonly string[], all: readonly State[], from: number): State[] {
+  const transient = all.filter(({ UnitFileState }) => UnitFileState === "transient");
+  const older = transient.flatMap((state) => (isNewSince(from, state) ? [] : stemOf(state.Id)));
+  const made = transient.filter(({ Id }) => !older.includes(stemOf(Id)));
   const stems = made.flatMap(({ Id, ExecStart = "" }) => {
     const marks = [Id, stemOf(Id), /path=\S*?([^/\s]+) /.exec(ExecStart)?.[1]];
     return words.some((word) => marks.includes(word)) ? stemOf(Id) : [];
@@ -95,8 +101,7 @@ function reachOf(roots: readonly State[], all: readonly State[]): Set<string | u
  * is exempt, unless the order has named and begun it. Pure.
  */
 function workAmong(all: readonly State[], named: readonly State[], from: number): Omit<FoundUnit, "uid">[] {
-  const isNew = ({ InactiveExitTimestampMonotonic, ActiveState = "" }: State): boolean =>
-    Number(InactiveExitTimestampMonotonic) >= from || /^(inactive|failed)$/.test(ActiveState);
+  const isNew = (state: State): boolean => isNewSince(from, state);
   const isNamed = (state: State): boolean => named.some(({ Id }) => Id === state.Id);
   // The order may just have enabled a target.
   const unordered = all.filter((state) => !(isNamed(state) && isNew(state)));
@@ -125,7 +130,7 @@ async function workIn(uid: number, spelt: readonly string[], words: readonly str
   );
   const loaded = await statesOf(uid, SHOWN, LOADED);
   const all = [...asked.filter(({ Id }) => !loaded.some((state) => state.Id === Id)), ...loaded];
-  return workAmong(all, spelt.length > 0 ? asked : madeFor(words, all), from);
+  return workAmong(all, spelt.length > 0 ? asked : madeFor(words, all, from), from);
 }
 
 /** The work of a client's orders for these names, as `namesOrderedBy` has them. */
@@ -159,10 +164,19 @@ export async function startedByManager(uid: number): Promise<ReadonlySet<string 
   return reachOf(all.filter(isRoot), all).add(ROOT);
 }
 
+/** Nothing for a path outside that user's own cgroups, which only its manager's word names. */
+const cgroupsOf = (uid: number, { ControlGroup = "" }: State): string[] =>
+  ControlGroup.includes(`/user@${uid}.service/`) && /^(\/[^./][^/]*)+\.service$/.test(ControlGroup)
+    ? [cgroupMount() + ControlGroup]
+    : [];
+
 /** Those that run, or will. So does one whose manager runs and gives no answer. */
 export async function atWorkAmong(units: readonly UserUnit[]): Promise<UserUnit[]> {
   const works = ({ uid, unit }: UserUnit): Promise<boolean> =>
-    statesOf(uid, OF_WORK, [unit]).then((states) => states.some(isAtWork), hasHung);
+    statesOf(uid, OF_WORK, [unit]).then(
+      (states) => states.some((state) => isAtWork(state) || isPopulated(cgroupsOf(uid, state))),
+      hasHung,
+    );
   const answers = await Promise.all(units.map(works));
   return units.filter((_, i) => answers[i]);
 }
@@ -194,6 +208,13 @@ export async function unneededAmong(units: readonly UserUnit[]): Promise<UserUni
   return left;
 }
 
+async function stopUserUnit({ uid, unit }: UserUnit, timeout: Millis): Promise<void> {
+  const cgroups = (await statesOf(uid, OF_WORK, [unit])).flatMap((state) => cgroupsOf(uid, state));
+  // A transient unit may vanish with its trigger.
+  await order(uid, ["stop", "--", unit], timeout).catch((error) => hasHung(error) && Promise.reject(error));
+  await endRemains(cgroups, timeout);
+}
+
 /** Returns those that were at work. Throws if one stays so. */
 export async function stopUserUnits(units: readonly UserUnit[], timeout = STOP_MS): Promise<UserUnit[]> {
   const stopped = new Set<UserUnit>();
@@ -203,10 +224,7 @@ export async function stopUserUnits(units: readonly UserUnit[], timeout = STOP_M
     if (round === STOP_ROUNDS)
       throw new Error(`something starts ${left.map(nameOfUserUnit).join(", ")} again`);
     for (const each of left) stopped.add(each);
-    // A transient unit may vanish with its trigger.
-    const stop = ({ uid, unit }: UserUnit) =>
-      order(uid, ["stop", "--", unit], timeout).catch((error) => hasHung(error) && Promise.reject(error));
-    await Promise.all(left.map(stop));
+    await Promise.all(left.map((each) => stopUserUnit(each, timeout)));
   }
 }
 

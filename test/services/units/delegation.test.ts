@@ -438,3 +438,19 @@ test("G14: systemd-run is not taken for a user's if its program has the option -
   await until("its refusal", () => driver.exits.length > 0);
   assert.match(driver.exits[0]!.why, /it has systemd run run-/);
 });
+
+test("G14: the workers of a unit with KillMode=process end with it, at a refusal and at a stop", async () => {
+  await machine.write(
+    "/etc/systemd/system/sheds.service",
+    '[Service]\nKillMode=process\nExecStart=sh -c "sleep 3488 & wait"\n',
+  );
+  const [driver, calls, [start, ...rest]] = [newDriver(), CALLS.replace("demo", "sheds"), MARKING];
+  await driver.ask("start", await script(`${calls}; ${start}`, ...rest, "hard"));
+  assert.equal(await isRunning("sleep 3488"), true);
+  await driver.ask("stop");
+  assert.equal(await isRunning("sleep 3488"), false);
+  await driver.ask("start", command(`${calls}; sleep 1000`));
+  await until("its refusal", () => driver.exits.length > 0);
+  await driver.ask("stop");
+  assert.equal(await isRunning("sleep 3488"), false);
+});

@@ -13,6 +13,7 @@ const UNITS = {
   "plain.service": `[Service]\nExecStart=${WORK}\n[Install]\nWantedBy=default.target\n`,
   "plain.timer": "[Timer]\nOnActiveSec=2\nAccuracySec=10ms\n",
   "forks.service": `${TASK}RemainAfterExit=yes\nExecStart=sh -c "${WORK} &"\n`,
+  "sheds.service": `[Service]\nKillMode=process\nExecStart=sh -c "${WORK} & wait"\n`,
   "asks.service": `${TASK}ExecStart=systemctl --user start tardy.timer\n`,
   "leads.service": `[Unit]\nOnSuccess=plain.service\nOnFailure=plain.service\n${TASK}ExecStart=sleep 100\n`,
   "needs.service": "[Unit]\nRequires=plain.service\n[Service]\nExecStart=sleep 1000\n",
@@ -68,6 +69,7 @@ test("G14: with hard proofs, a user's service runs until the member's stop", asy
     `systemd-run --user ${WORK}`,
     "systemctl --user start plain.timer",
     "systemctl --user start forks",
+    "systemctl --user start sheds",
     "systemctl --user enable --now plain",
   ]) {
     const driver = newDriver();
@@ -114,17 +116,25 @@ test("G14: that stop spares a user's enabled service only if the boot starts it"
   }
 });
 
-test("G14: that stop spares a user's service which another needs", async (t) => {
+test("G14: that stop spares a user's service which another needs, and an older one of systemd-run", async (t) => {
   const user = await userManager(t);
   if (user === null) return;
-  await machine.run(["sh", "-c", `${user.as} systemctl --user start needs`]);
+  await machine.run([
+    "sh",
+    "-c",
+    `${user.as} systemctl --user start needs; ${user.as} systemd-run --user -u older sh -c 'sleep 999'`,
+  ]);
   const [driver, [start, ...rest]] = [newDriver(), MARKING];
   await driver.ask(
     "start",
-    await script(`${user.as} systemctl --user start plain; ${start}`, ...rest, "hard"),
+    await script(
+      `${user.as} systemctl --user start plain; ${user.as} systemd-run --user sh -c :; ${start}`,
+      ...rest,
+      "hard",
+    ),
   );
   assert.equal((await driver.ask("stop")).value, null);
-  assert.equal(await user.stateOf("plain needs"), "active\nactive\n");
+  assert.equal(await user.stateOf("plain needs older"), "active\n".repeat(3));
 });
 
 test("G14: a member does not enable a user's service for a target that the manager starts", async (t) => {
