@@ -69,7 +69,7 @@ sub trace_calls {
   return if !$ENV{LEASE_MARK};
   for my $manager (managers_of(keys %of_systemd)) {
     my @keys = grep { /^$manager / && $of_systemd{$_}[2] && !$is_traced{$_} } keys %of_systemd or next;
-    next if !$is_at_work && !(my @busy = busy_services($manager)) && !$has_timed_out;
+    next if !$is_at_work && !(my @busy = (busy_services($manager), lingering_services($manager))) && !$has_timed_out;
     my ($first) = sort { $a <=> $b } map { $called_since{$_} // $of_systemd{$_}[2] } @keys;
     next if !trace_followers($manager, $first - ${SLACK_MICROS}, map { (split)[1] } @keys);
     $is_traced{$_} = 1 for @keys;
@@ -83,7 +83,8 @@ sub followers_at_work {
   my %found;
   for my $manager (managers_of(keys %followers)) {
     my @keys = grep { /^$manager / } keys %followers or next;
-    my @busy = grep { $followers{"$manager $_"} } busy_services($manager);
+    my %lingers = map { $_ => 1 } my @ended = lingering_services($manager);
+    my @busy = grep { $followers{"$manager $_"} } busy_services($manager), @ended;
     my @states = @busy ? states_of($manager, @busy) : ();
     $found{$_} = undef for $has_timed_out ? @keys : ();
     my %is_taker = map { $_->{Id} => 1 } grep { awaits_lease($_) } @states;
@@ -91,6 +92,8 @@ sub followers_at_work {
     for my $state (grep { !$is_taker{$_->{Id}} } @states) {
       my ($key, $is_queued) = ("$manager $state->{Id}", scalar($state->{ActiveState} =~ /^(inactive|failed)$/));
       next if !$is_queued && $state->{InactiveExitTimestampMonotonic} <= $followers{$key}[0];
+      next if $lingers{$state->{Id}} && is_over($state)
+        && ($followers{$key}[1] || !has_remains($state, $followers{$key}[0] + ${SLACK_MICROS}));
       next if $is_queued && %is_taker && grep { $is_taker{$_} } services_before($manager, $state->{Id});
       # One that has ended since the list may have started the next, so it causes another look.
       $found{$key} = { %$state, is_server => $followers{$key}[1] }

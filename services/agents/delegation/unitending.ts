@@ -4,6 +4,7 @@ import { promisify } from "node:util";
 import { PERL_CGROUPS, SYSTEM_CALLS } from "../perl.ts";
 import { PERL_FOLLOWERS } from "./followers.ts";
 import { markOf } from "./leasemarks.ts";
+import { PERL_REMAINS } from "./remains.ts";
 
 const LAST_RESORT_MS = 30_000;
 const CLIENT = /^(systemctl|systemd-run|run0|docker|nerdctl|podman)/;
@@ -178,6 +179,7 @@ sub retries_behind {
   return grep { $is_own->() || !is_machines($manager, $_, 9e15) } @retries;
 }
 ${PERL_FOLLOWERS}
+${PERL_REMAINS}
 # Any other scope may be a container that the task has only entered.
 sub sessions_of { return map { get("/proc/$_/cgroup") =~ m{^0::(.*/(?:session-|run-|snap\.)[^/\n]+\.scope)}m } @_ }
 # With those that su, sudo or PAMName= has taken to a login session, which may be the main process. Of a server, only
@@ -214,6 +216,8 @@ sub with_sessions {
 sub awaited_of {
   my ($manager, $state, $awaits_end, $run, $since) = @_;
   return !is_over($state) || (my @left = processes_of_units($state)) ? $state : () if $awaits_end == ${DOOMED};
+  return $state if ($awaits_end == 1 || $state->{Type} eq 'oneshot') && $run =~ /^(-|$state->{InvocationID})$/
+    && has_remains($state, $since);
   return !is_over($state) && $state->{ActiveState} =~ /^(activating|inactive|failed)$/ ? $state : ()
     if $awaits_end == ${WHILE_STARTING};
   # A later run is another's, such as a timer's.
@@ -239,7 +243,8 @@ sub units_at_work {
     my @awaited = map { awaited_of($manager, $_, @entry) } @states;
     # The scout's news must not wait for these questions.
     my @before = $is_scouting && @awaited || $entry[0] == ${WHILE_STARTING} ? () : @states;
-    my @later = map { retries_behind($manager, $_->{Id}, $entry[2]) } @before;
+    my @later = map { (retries_behind($manager, $_->{Id}, $entry[2]), remains_behind($manager, $_->{Id}, $entry[2])) }
+      @before;
     $found{"$manager $_->{Id}"} = $_ for @later, @awaited;
   }
   for my $manager (keys %doomed) {

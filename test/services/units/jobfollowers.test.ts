@@ -337,3 +337,18 @@ console.log(await runOnUnits(["--system lean.service 0 - 1"], process.argv[2], "
   assert.match(asked, /^--system leaner\.service$/m);
   assert.doesNotMatch(asked, /list-dependencies|sysinit/);
 });
+
+test("G13: the worker that KillMode=process leaves of a follower ends with the job", async () => {
+  const task = "[Service]\nType=oneshot\n";
+  await machine.write(
+    "/etc/systemd/system/opener.service",
+    `[Unit]\nOnSuccess=sheds.service\n${task}ExecStart=sleep 1\n`,
+  );
+  await machine.write(
+    "/etc/systemd/system/sheds.service",
+    `${task}KillMode=process\nExecStart=sh -c "${WORK} &"\n`,
+  );
+  await startJob("systemctl start opener; sleep 1000");
+  await endJob("USR2");
+  assert.equal(await works(), false);
+});

@@ -239,3 +239,19 @@ test("a stranger's task that the guard has paused goes on, also under runuser", 
   await endJob("CONT");
   assert.doesNotMatch(await machine.run(["ps", "-C", "runuser,sleep", "-o", "state="]), /T/);
 });
+
+for (const [how, unit] of [
+  ["that it starts", "sheds"],
+  ["that its target wants", "above.target"],
+])
+  test(`G13: the worker that KillMode=process leaves of a task ${how} ends with the job`, async () => {
+    const task = `[Service]\nType=oneshot\nKillMode=process\nExecStart=sh -c "${WORK} & sleep 3"\n`;
+    await machine.write("/etc/systemd/system/sheds.service", task);
+    await machine.write(
+      "/etc/systemd/system/above.target",
+      "[Unit]\nWants=sheds.service\nAfter=sheds.service\n",
+    );
+    await startJob(`systemctl start ${unit}`);
+    await until("the job's end", async () => !(await has("/run/systemd/transient/waiter.service")));
+    assert.equal(await works(), false);
+  });
