@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync, symlinkSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { checkApply } from "../../configuration/apply.ts";
 import { parseYaml } from "../../configuration/yaml.ts";
@@ -44,8 +44,10 @@ test("the table has every agent of Debian 12", () => {
 
 test("R8: a refused agent stays so behind a link", async () => {
   const link = `${fileWith("")}-alias`;
-  symlinkSync("/usr/sbin/fence_vbox", link);
-  assert.match(await applied(link), /^refused: fence_vbox .*proves no stop/);
+  for (const each of [link, join(dirname(link), "fence_ilo5")]) {
+    symlinkSync("/usr/sbin/fence_vbox", each);
+    assert.match(await applied(each), /^refused: fence_vbox .*proves no stop/);
+  }
 });
 
 test("R8: a renamed copy of an agent is refused or held to its condition, as the original is", async () => {

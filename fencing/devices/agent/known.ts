@@ -161,7 +161,8 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
 
 /** An agent takes its name from its file's, so only its description tells of a copy under another name. */
 export function originalOf(name: string, description: string): string {
-  if (KNOWN_AGENTS.has(name)) return name;
   const [original] = Object.entries(DESCRIPTIONS).find(([, end]) => description.endsWith(end)) ?? [];
-  return original === undefined ? name : `fence_${original}`;
+  const kindOf = (agent: string) => KNOWN_AGENTS.get(agent)?.type;
+  // Some agents are one program under several names.
+  return original === undefined || kindOf(name) === kindOf(`fence_${original}`) ? name : `fence_${original}`;
 }
