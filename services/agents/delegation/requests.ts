@@ -51,7 +51,9 @@ async function newUnitsOf(call: readonly string[], before: UnitRuns, since: Mill
   }
   const [asked, needs] = await Promise.all([servicesAskedBy(call), needsOf(call, since)]);
   const needed = needs.services.length === 0 ? [] : [...(await unitStates(needs.services))];
-  const servers = needed.flatMap(([unit, { type }]) => (type === "oneshot" ? [] : unit));
+  const servers = needed.flatMap(([unit, { type, busy, cgroup }]) =>
+    type !== "oneshot" || (!busy && isPopulated(cgroup)) ? unit : [],
+  );
   const armed = (await armedAmong(needs.triggers, since)).flatMap(({ unit, starts }) => [unit, ...starts]);
   // An earlier run of the script may have left it.
   const disabled = (await unitsAtWork(asked, before)).flatMap(({ unit, state }) =>

@@ -65,7 +65,9 @@ export function namesOrderedBy(call: readonly string[], caller?: number): string
       ? call.map((word) => word.replace(/^--unit=/, ""))
       : namesInOrder(call.map((word) => (word === "isolate" ? "start" : word)));
   // `enable` also takes the path of a unit's file.
-  return names.map((name) => `${user}/${basename(name)}`);
+  const orders = names.map((name) => basename(name));
+  // Root's variables may lead to anyone's bus.
+  return (user === 0 ? [user, ""] : [user]).flatMap((each) => orders.map((name) => `${each}/${name}`));
 }
 
 /** The same for a step of a shell's text, because the watcher may miss its call. Pure. */

@@ -454,3 +454,17 @@ test("G14: the workers of a unit with KillMode=process end with it, at a refusal
   await driver.ask("stop");
   assert.equal(await isRunning("sleep 3488"), false);
 });
+
+test("G14: with hard proofs, a task that a script's unit pulls in ends with it if it has left a daemon", async () => {
+  const task = '[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=sh -c "sleep 3489 &"\n';
+  await machine.write("/etc/systemd/system/forks.service", task);
+  await machine.write(
+    "/etc/systemd/system/top.service",
+    "[Unit]\nWants=forks.service\n[Service]\nExecStart=sleep 999\n",
+  );
+  const [driver, [start, ...rest]] = [newDriver(), MARKING];
+  await driver.ask("start", await script(`${CALLS.replace("demo", "top")}; ${start}`, ...rest, "hard"));
+  assert.equal(await isRunning("sleep 3489"), true);
+  await driver.ask("stop");
+  assert.equal(await isRunning("sleep 3489"), false);
+});
