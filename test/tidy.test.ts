@@ -88,7 +88,7 @@ const ROOMS: readonly {
   {
     name: "guarding",
     files:
-      /^services\/agents\/(cgroup|perl|unguarded|delegation\/(followers|leasemarks|namedcontainers|unitending))\.ts$/,
+      /^services\/agents\/(cgroup|perl|unguarded|.*\/(followers|leasemarks|namedcontainers|remains|unitending))\.ts$/,
     pure: false,
     may: [],
   },

@@ -19,6 +19,8 @@ const TRANSIENT = "/run/systemd/transient";
 const TRIGGER = /\.(timer|path|socket)$/;
 
 const REMAINS_MS: Millis = 3000;
+/** A unit's stop may start its follower. */
+export const STOP_ROUNDS = 4;
 
 export const isTrigger = (unit: string): boolean => TRIGGER.test(unit);
 export const serviceOf = (unit: string): string => unit.replace(TRIGGER, ".service");

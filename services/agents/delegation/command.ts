@@ -33,6 +33,7 @@ import {
   type BegunUnit,
   isTrigger,
   refuseUnits,
+  STOP_ROUNDS,
   serviceOf,
   type UnitRuns,
   unitRuns,
@@ -382,7 +383,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
     asked.set(launcher, { since: watchedFrom, services });
   }
   const ending = new AbortController();
-  let isRefusing = false;
+  const refused: BegunUnit[] = [];
   async function watch(): Promise<string | null> {
     for (let pause = FIRST_LOOK_MS; ; pause = Math.min(2 * pause, LOOK_MS)) {
       while ((isOnTrial || (looks.size + asked.size === 0 && !hasRestartPolicy)) && !ending.signal.aborted) {
@@ -401,9 +402,9 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
         // No text names the unit that `systemd-run` makes.
         watched.foundTasks(found.flatMap((each) => (isTask(each) && each.isTransient ? each.unit : [])));
         const own = found.filter((each) => !isTask(each));
-        isRefusing = own.length > 0;
+        refused.push(...own);
         // A unit that ran before the command is not Leasehold's to stop.
-        if (isRefusing) return refuseUnits(own, STOP_MS, before);
+        if (own.length > 0) return refuseUnits(own, STOP_MS, before);
         // A task can start a server at its end, however late that is.
         if (found.length > 0) entry.until = monotonicNow() + Math.max(startTimeout, NEWS_MS);
         if (monotonicNow() > entry.until && looks.get(text) === entry) looks.delete(text);
@@ -411,10 +412,19 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
       if (isLast || refusal !== null) return refusal;
     }
   }
-  const verdict = watch()
-    .catch(() => null)
-    .finally(() => over.abort());
-  void verdict.then((why) => why !== null && watched.refused(why));
+  /** A refused member may have made further calls before its end, and a unit's stop may start its follower. */
+  async function sweep(): Promise<void> {
+    await refuseLaunched(asked, watched);
+    let left = refused;
+    for (let round = 0; round < STOP_ROUNDS; round++, left = []) {
+      const found = await Promise.all([...looks.values()].map(({ look }) => look(true).catch(() => [])));
+      left = [...left, ...found.flat()].filter((each) => !isTask(each) && !before.has(each.unit));
+      if (left.length === 0) return;
+      await refuseUnits(left, STOP_MS, before);
+    }
+  }
+  let verdict = watch().catch(() => null);
+  void verdict.then((why) => (why === null ? over.abort() : watched.refused(why)));
   return {
     started(monitors) {
       const listener = (call: Call): void => {
@@ -437,10 +447,18 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
         add(text, async (isLast) => (await look(isLast)).filter(isNew));
       }
     },
-    isRefusing: () => isRefusing,
+    isRefusing: () => refused.length > 0,
     end() {
       ending.abort();
       news.abort();
+      verdict = verdict.then(async (why) => {
+        if (why !== null)
+          await nextTurn()
+            .then(sweep)
+            .catch(() => {});
+        over.abort();
+        return why;
+      });
       return verdict;
     },
   };

@@ -31,7 +31,14 @@ export class LeftWork {
   }
 
   /** Throws errors of the disk. This daemon knows of the work all the same. */
-  record(name: string, work: Work): void {
+  record(name: string, more: Work): void {
+    const earlier = this.#byMember.get(name);
+    const work = {
+      refusal: (earlier ?? more).refusal,
+      processes: [...(earlier?.processes ?? []), ...more.processes],
+      servers: [...(earlier?.servers ?? []), ...(more.servers ?? [])],
+      units: [...(earlier?.units ?? []), ...(more.units ?? [])],
+    };
     this.#byMember.set(name, work);
     writeFileSync(join(this.#folder, name + SUFFIX), JSON.stringify({ boot: bootId(), ...work }), {
       mode: 0o600,
@@ -55,7 +62,7 @@ export class LeftWork {
       .map(({ folder }) => folder);
     if (wanted.length > 0)
       throw new ResourceError(
-        `${work.refusal}. Have its supervisor take ${wanted.join(", ")} down`,
+        `${work.refusal}. Have its supervisor take ${[...new Set(wanted)].join(", ")} down`,
         "found-active",
       );
     const units = [...(work.units ?? []), ...work.processes.flatMap(({ cgroup }) => userUnitAt(cgroup))];
@@ -67,7 +74,9 @@ export class LeftWork {
         `${work.refusal}. End that work: ${[...new Set(stops)].join("; ")}`,
         "found-active",
       );
-    const left = work.processes.filter(stillRuns).map(({ program, pid }) => `${program} (pid ${pid})`);
+    const left = [
+      ...new Set(work.processes.filter(stillRuns).map(({ program, pid }) => `${program} (pid ${pid})`)),
+    ];
     if (left.length > 0) {
       const text = `${work.refusal}. Leasehold cannot prove that these processes are its own, so end them yourself`;
       throw new ResourceError(`${text}: ${left.join(", ")}`, "found-active");

@@ -14,7 +14,14 @@ import { hasSystemd, isShuttingDown, systemctl } from "../systemctl.ts";
 import { monotonicNow, type UnitState, unitStates } from "../unit.ts";
 import { isDisabled, listProperty } from "../unitstate.ts";
 import { armedAmong, namesToStart, needsOf, servicesAskedBy } from "./askedunits.ts";
-import { serviceOf, type UnitRuns, unitRuns, unitsAtWork, unitsBegunSince } from "./begununits.ts";
+import {
+  STOP_ROUNDS,
+  serviceOf,
+  type UnitRuns,
+  unitRuns,
+  unitsAtWork,
+  unitsBegunSince,
+} from "./begununits.ts";
 import { type Call, watchCalls } from "./calls.ts";
 import { asksFor, isMachinesOwn } from "./command.ts";
 import { guestServerAskedBy } from "./guests.ts";
@@ -134,7 +141,12 @@ export async function usersOf(unit: string): Promise<string[]> {
 export async function stopLeftUnits(asked: readonly string[], timeout: Millis): Promise<string[]> {
   const ofUsers = await stopUserUnits(await unneededAmong(asked.flatMap(userUnitNamed)), timeout);
   const ofSystem = asked.filter((unit) => userUnitNamed(unit).length === 0);
-  return [...ofUsers.map(nameOfUserUnit), ...(await stopSystemUnits(ofSystem, timeout))];
+  const stopped = new Set(ofUsers.map(nameOfUserUnit));
+  for (let round = 0, count = -1; round < STOP_ROUNDS && count < stopped.size; round++) {
+    count = stopped.size;
+    for (const unit of await stopSystemUnits(ofSystem, timeout)) stopped.add(unit);
+  }
+  return [...stopped];
 }
 
 async function stopSystemUnits(asked: readonly string[], timeout: Millis): Promise<string[]> {

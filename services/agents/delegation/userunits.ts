@@ -6,12 +6,11 @@ import { bootNow } from "../../../network/kernel/clock.ts";
 import { cgroupMount, endRemains, isPopulated } from "../cgroup.ts";
 import { monotonicNow } from "../unit.ts";
 import { namesInOrder } from "./askedunits.ts";
+import { STOP_ROUNDS } from "./begununits.ts";
 import { OF_USERS } from "./launchers.ts";
 import { hasHung, lingers, order, type State, statesOf, uidOf, usersWithManager } from "./usermanager.ts";
 
 const STOP_MS: Millis = 30_000;
-/** A unit's stop may start its follower. */
-const STOP_ROUNDS = 4;
 const STARTS = ["Requires", "Wants", "BindsTo", "Upholds", "Triggers", "OnSuccess", "OnFailure"];
 const OF_WORK = ["Id", "ActiveState", "Job", "UnitFileState", "ControlGroup"];
 const NEEDS = ["RequiredBy", "BoundBy", "TriggeredBy"];

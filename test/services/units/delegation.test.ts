@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { machine, newDriver, property, until } from "./machine.ts";
-import { command, DELEGATING, INSTEAD, isRunning, MARKING, SYSTEMCTL, script } from "./members.ts";
+import { CALLS, command, DELEGATING, INSTEAD, isRunning, MARKING, SYSTEMCTL, script } from "./members.ts";
 
 test("G14: a script that has systemd run its service is refused, and the unit is not left running", async () => {
   const { ok, value } = await newDriver().ask("start", await script(...DELEGATING));
@@ -65,8 +65,6 @@ test("G14: a script without a process runs, also if a unit begins beside it", as
   assert.deepEqual([driver.exits, await isRunning("sleep 5432")], [[], true]);
 });
 
-// A busy machine may hide one call from the watcher.
-const CALLS = `for i in 1 2 3; do ${SYSTEMCTL} start demo; sleep 0.2; done`;
 for (const [how, call] of [
   ["its daemon starts a unit later", `(sleep 2; ${CALLS}; sleep 100) > /dev/null & :`],
   ["it starts a unit that its stop leaves running", CALLS],
@@ -437,34 +435,4 @@ test("G14: systemd-run is not taken for a user's if its program has the option -
   await driver.ask("start", command(`${call}; sleep 2; ${call}; sleep 1000`));
   await until("its refusal", () => driver.exits.length > 0);
   assert.match(driver.exits[0]!.why, /it has systemd run run-/);
-});
-
-test("G14: the workers of a unit with KillMode=process end with it, at a refusal and at a stop", async () => {
-  await machine.write(
-    "/etc/systemd/system/sheds.service",
-    '[Service]\nKillMode=process\nExecStart=sh -c "sleep 3488 & wait"\n',
-  );
-  const [driver, calls, [start, ...rest]] = [newDriver(), CALLS.replace("demo", "sheds"), MARKING];
-  await driver.ask("start", await script(`${calls}; ${start}`, ...rest, "hard"));
-  assert.equal(await isRunning("sleep 3488"), true);
-  await driver.ask("stop");
-  assert.equal(await isRunning("sleep 3488"), false);
-  await driver.ask("start", command(`${calls}; sleep 1000`));
-  await until("its refusal", () => driver.exits.length > 0);
-  await driver.ask("stop");
-  assert.equal(await isRunning("sleep 3488"), false);
-});
-
-test("G14: with hard proofs, a task that a script's unit pulls in ends with it if it has left a daemon", async () => {
-  const task = '[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=sh -c "sleep 3489 &"\n';
-  await machine.write("/etc/systemd/system/forks.service", task);
-  await machine.write(
-    "/etc/systemd/system/top.service",
-    "[Unit]\nWants=forks.service\n[Service]\nExecStart=sleep 999\n",
-  );
-  const [driver, [start, ...rest]] = [newDriver(), MARKING];
-  await driver.ask("start", await script(`${CALLS.replace("demo", "top")}; ${start}`, ...rest, "hard"));
-  assert.equal(await isRunning("sleep 3489"), true);
-  await driver.ask("stop");
-  assert.equal(await isRunning("sleep 3489"), false);
 });

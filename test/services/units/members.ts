@@ -21,6 +21,8 @@ export async function script(start: string, stop: string, status: string, proofs
 }
 /** As Debian's apache2, it keeps nothing of its environment. */
 export const SYSTEMCTL = "env -i /bin/systemctl";
+/** A busy machine may hide one call from the watcher. */
+export const CALLS = `for i in 1 2 3; do ${SYSTEMCTL} start demo; sleep 0.2; done`;
 export const DELEGATING = [
   `${SYSTEMCTL} start demo`,
   `${SYSTEMCTL} stop demo`,

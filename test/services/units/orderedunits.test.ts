@@ -1,0 +1,67 @@
+/** Nothing stays of the units that a member has had systemd start (G14). */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { machine, newDriver, until } from "./machine.ts";
+import { CALLS, command, isRunning, MARKING, script } from "./members.ts";
+
+test("G14: the workers of a unit with KillMode=process end with it, at a refusal and at a stop", async () => {
+  await machine.write(
+    "/etc/systemd/system/sheds.service",
+    '[Service]\nKillMode=process\nExecStart=sh -c "sleep 3488 & wait"\n',
+  );
+  const [driver, calls, [start, ...rest]] = [newDriver(), CALLS.replace("demo", "sheds"), MARKING];
+  await driver.ask("start", await script(`${calls}; ${start}`, ...rest, "hard"));
+  assert.equal(await isRunning("sleep 3488"), true);
+  await driver.ask("stop");
+  assert.equal(await isRunning("sleep 3488"), false);
+  await driver.ask("start", command(`${calls}; sleep 1000`));
+  await until("its refusal", () => driver.exits.length > 0);
+  await driver.ask("stop");
+  assert.equal(await isRunning("sleep 3488"), false);
+});
+
+test("G14: with hard proofs, a task that a script's unit pulls in ends with it if it has left a daemon", async () => {
+  const task = '[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=sh -c "sleep 3489 &"\n';
+  await machine.write("/etc/systemd/system/forks.service", task);
+  await machine.write(
+    "/etc/systemd/system/top.service",
+    "[Unit]\nWants=forks.service\n[Service]\nExecStart=sleep 999\n",
+  );
+  const [driver, [start, ...rest]] = [newDriver(), MARKING];
+  await driver.ask("start", await script(`${CALLS.replace("demo", "top")}; ${start}`, ...rest, "hard"));
+  assert.equal(await isRunning("sleep 3489"), true);
+  await driver.ask("stop");
+  assert.equal(await isRunning("sleep 3489"), false);
+});
+
+/** Their stop takes a while, and that of the first starts the last. */
+async function installServers(): Promise<void> {
+  for (const [i, unit] of ["one", "two", "three", "after"].entries()) {
+    const head = i === 0 ? "[Unit]\nOnSuccess=after.service\n" : "";
+    const text = `${head}[Service]\nExecStart=sleep ${3501 + i}\nExecStop=sleep 1\n`;
+    await machine.write(`/etc/systemd/system/${unit}.service`, text);
+  }
+}
+
+test("G14: a refusal stops each unit that the member has asked for meanwhile, and their followers", async () => {
+  await installServers();
+  const driver = newDriver();
+  const calls = ["one", "two", "three"].map((unit) => CALLS.replace("demo", `--no-block ${unit}`));
+  await driver.ask("start", command(`${calls.join("; ")}; sleep 1000`));
+  await until("its refusal", () => driver.exits.length > 0);
+  assert.equal((await driver.ask("stop")).value, null);
+  assert.equal((await machine.tryRun(["pgrep", "-af", "sleep 350[0-9]"])).stdout, "");
+});
+
+test("G14: with hard proofs, the stop also ends a unit's follower, and what a task's text has started", async () => {
+  await installServers();
+  await machine.write(
+    "/etc/systemd/system/asks.service",
+    "[Service]\nType=oneshot\nExecStart=systemctl start two\n",
+  );
+  const [driver, [start, ...rest]] = [newDriver(), MARKING];
+  await driver.ask("start", await script(`${CALLS.replace("demo", "one asks")}; ${start}`, ...rest, "hard"));
+  assert.equal(await isRunning("sleep 3502"), true);
+  assert.equal((await driver.ask("stop")).value, null);
+  assert.equal((await machine.tryRun(["pgrep", "-af", "sleep 350[0-9]"])).stdout, "");
+});
