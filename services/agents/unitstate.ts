@@ -228,14 +228,6 @@ export const isOfBoot = (target: string): boolean => AT_BOOT.test(target);
 
 export const startsAtBoot = ({ wantedBy }: Pick<UnitState, "wantedBy">): boolean => wantedBy.some(isOfBoot);
 
-/** Only an order starts it. A site's unit often has no [Install], and systemd then calls it static. */
-export const isDisabled = ({ file, isSites, wantedBy, triggers, type }: UnitState): boolean =>
-  file === "disabled" ||
-  (isSites === true &&
-    file !== "enabled" &&
-    !/^(dbus|oneshot)$/.test(type) &&
-    wantedBy.length + triggers.length === 0);
-
 /** A socket with Accept= has another service for each connection, and a timer of the boot is the machine's. */
 function triggeredBy(output: string): string[] {
   const isMachines =

@@ -14,10 +14,14 @@ import { shellStepsIn } from "./texts.ts";
 
 const VERBS = /^(start|restart|reload-or-restart|enable|reenable)$/;
 const METHODS = /(^|\.)(Start|StartTransient|Restart|ReloadOrRestart)Unit$/;
+const PULLS_IN = /^(?:-p|--property=)?(?:Wants|Requires|BindsTo|Upholds|OnSuccess)=(.*)/;
+const THIS_MACHINE = / (-M ?|--machine[= ])(\S*@)?\.host(?= )/;
 const OTHER_MANAGER = /^(--user|--session|--host.*|--machine.*|-[HM].*)$/;
 
 /** The words of a call that may name a unit to start, in whichever manager. Pure. */
 export function namesInOrder([program = "", ...words]: readonly string[]): string[] {
+  if (basename(program) === "systemd-run")
+    return words.flatMap((word) => PULLS_IN.exec(word)?.[1]?.match(/\S+/g) ?? []);
   if (basename(program) !== "systemctl") {
     if (!words.some((word) => METHODS.test(word))) return [];
     return words.flatMap(
@@ -31,8 +35,12 @@ export function namesInOrder([program = "", ...words]: readonly string[]): strin
 }
 
 /** Those of the system's manager. Pure. */
-export const namesToStart = (call: readonly string[]): string[] =>
-  call.slice(1).some((word) => OTHER_MANAGER.test(word)) ? [] : namesInOrder(call);
+export function namesToStart(call: readonly string[]): string[] {
+  const isHere = THIS_MACHINE.test(`${call.join(" ")} `);
+  const isOthers = (word: string): boolean =>
+    OTHER_MANAGER.test(word) && !(isHere && /^(-M|--machine)/.test(word));
+  return call.slice(1).some(isOthers) ? [] : namesInOrder(call).filter((name) => name !== ".host");
+}
 
 const WAITS = /^(--(wait|pipe|pty|scope)$|-[qrdG]*[Pt])/;
 const HAS_VALUE =

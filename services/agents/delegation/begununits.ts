@@ -2,7 +2,7 @@
 import { existsSync, lstatSync, readdirSync, readlinkSync } from "node:fs";
 import { join } from "node:path";
 import type { Millis } from "../../../consensus/core/types.ts";
-import { endRemains } from "../cgroup.ts";
+import { endRemains, isPopulated } from "../cgroup.ts";
 import { hasOwnGuard } from "../reserved.ts";
 import { systemctl } from "../systemctl.ts";
 import { runs as isRunning, sharedStates, type UnitState, unitStates } from "../unit.ts";
@@ -86,6 +86,16 @@ export async function unitsBegunSince(before: UnitRuns, asked: readonly string[]
     );
 }
 
+/** With each transient service that has begun since then, by systemd's clock, and has ended but for its workers. */
+export async function unitsMadeSince(before: UnitRuns, since: Millis): Promise<BegunUnit[]> {
+  const [begun, runs] = [await unitsBegunSince(before), unitRuns()];
+  const ended = namesIn(TRANSIENT).filter((unit) => unit.endsWith(".service") && !runs.has(unit));
+  const left = (await unitsOutside(ended, before)).filter(
+    ({ state }) => state.startedAt >= since && isPopulated(state.cgroup),
+  );
+  return [...begun, ...left];
+}
+
 /** Those of the units that are no members of groups. */
 async function unitsOutside(units: readonly string[], before: UnitRuns) {
   const others = units.filter((unit) => !hasOwnGuard(unit));
@@ -98,10 +108,11 @@ async function unitsOutside(units: readonly string[], before: UnitRuns) {
   }));
 }
 
-/** Those of them that run or are about to. */
+/** Those of them that run, are about to, or have left workers. */
 export const unitsAtWork = async (units: readonly string[], before: UnitRuns): Promise<BegunUnit[]> =>
   (await unitsOutside(units, before)).filter(
-    ({ state }) => isRunning(state) || (state.busy && state.active !== "deactivating"),
+    ({ state }) =>
+      isRunning(state) || isPopulated(state.cgroup) || (state.busy && state.active !== "deactivating"),
   );
 
 /** The installed triggers that a call has started, with their services. Those would begin without a guard. */
@@ -123,6 +134,15 @@ export async function unitsArmedBy(
       );
   }
   return armed;
+}
+
+/** Only an order starts it. A site's unit often has no [Install], and systemd then calls it static. */
+export function isDisabled({ file, isSites, wantedBy, triggers, type, cgroup }: UnitState): boolean {
+  const isServer = type === "oneshot" ? isPopulated(cgroup) : type !== "dbus";
+  return (
+    file === "disabled" ||
+    (isSites === true && file !== "enabled" && isServer && wantedBy.length + triggers.length === 0)
+  );
 }
 
 const beginsByItself = ({ type, triggers, wasRestarted }: UnitState): boolean =>

@@ -20,7 +20,7 @@ import { hasBootedBy, hasSystemd, systemctl } from "../systemctl.ts";
 import { memberOf, OF_TASK, scopesOf, tagOf } from "../tags.ts";
 import { comesBack, containerStepsAmong, GUEST_PROGRAMS, RESTART_POLICY } from "../unguarded.ts";
 import { monotonicNow, type UnitState, unitStates } from "../unit.ts";
-import { isDisabled, startsAtBoot } from "../unitstate.ts";
+import { startsAtBoot } from "../unitstate.ts";
 import {
   type Needs,
   namesToStart,
@@ -31,6 +31,7 @@ import {
 } from "./askedunits.ts";
 import {
   type BegunUnit,
+  isDisabled,
   isTrigger,
   refuseUnits,
   STOP_ROUNDS,
@@ -40,6 +41,7 @@ import {
   unitsArmedBy,
   unitsAtWork,
   unitsBegunSince,
+  unitsMadeSince,
 } from "./begununits.ts";
 import { type Call, UNWATCHED, watchCalls } from "./calls.ts";
 import { engineOf, pathOf } from "./engines.ts";
@@ -98,6 +100,8 @@ export function asksFor(step: string, { unit, isTransient, state }: BegunUnit): 
 const isTask = ({ unit, state }: BegunUnit): boolean =>
   !isTrigger(unit) && state?.type === "oneshot" && !state.exited;
 
+const mayLast = (each: BegunUnit): boolean => !isTask(each) || each.state?.remainsAfterExit === true;
+
 /** A monitor may also have systemd run a check, and wait for it. */
 const startsLastingWork = (call: readonly string[]): boolean =>
   basename(call[0] ?? "") === "systemd-run"
@@ -143,13 +147,18 @@ export interface Watched {
 /** Looks for the units of one start. */
 type Look = (isLast: boolean) => Promise<BegunUnit[]>;
 
-function lookForSteps({ spec, runtimeDirectory }: Watched, steps: readonly string[], before: UnitRuns): Look {
+function lookForSteps(
+  { spec, runtimeDirectory }: Watched,
+  steps: readonly string[],
+  before: UnitRuns,
+  beganAt: Millis,
+): Look {
   const isStrangers = ({ unit, state }: BegunUnit): boolean =>
     unit.endsWith(".scope") &&
     !(state && processesIn(state.cgroup).some((pid) => memberOf(runtimeDirectory, pid) === spec.name));
   const isOwn = (each: BegunUnit): boolean =>
     !each.isRestart && steps.some((step) => asksFor(step, each)) && !isStrangers(each);
-  return async () => (await unitsBegunSince(before)).filter(isOwn);
+  return async () => (await unitsMadeSince(before, beganAt)).filter(isOwn);
 }
 
 /** Whether the step may start a unit that its text does not spell out. */
@@ -202,7 +211,7 @@ function lookForCall(watched: Watched, call: readonly string[], before: UnitRuns
       unitsAtWork(asked, before),
       unitsAtWork(needs.services, before),
       // As by `service nginx start` or `systemd-run`.
-      steps.length === 0 ? [] : lookForSteps(watched, steps, before)(isLast),
+      steps.length === 0 ? [] : lookForSteps(watched, steps, before, beganAt)(isLast),
       unitsArmedBy(needs.triggers, armedFrom, before),
     ]);
     if (armed.length > 0) return armed;
@@ -356,8 +365,8 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
     }
     // The `--user` of a call of `systemd-run` may be its program's.
     if ((server !== null && program !== "systemd-run") || !hasSystemd()) return;
-    if (program === "systemd-run") add(text, lookForSteps(watched, [text], before));
-    else if (namesToStart(call).length > 0) {
+    if (program === "systemd-run") add(`made by ${text}`, lookForSteps(watched, [text], before, beganAt));
+    if (namesToStart(call).length > 0) {
       watched.asked(namesToStart(call));
       add(text, lookForCall(watched, call, before, beganAt));
     }
@@ -369,7 +378,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
   );
   if ((await Promise.all(watches)).includes(false)) watched.warn(UNWATCHED);
   const steps = spec.type === "command" && hasSystemd() ? texts.flatMap(startingSteps) : [];
-  if (steps.length > 0) add("", lookForSteps(watched, steps, before));
+  if (steps.length > 0) add("", lookForSteps(watched, steps, before, beganAt));
   if (unitsStartedBy(steps).length > 0) watched.asked(unitsStartedBy(steps));
   // The watcher may miss a call.
   for (const call of isAdopted ? [] : watched.units.flatMap(({ starts = [] }) => starts))
@@ -418,7 +427,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
     let left = refused;
     for (let round = 0; round < STOP_ROUNDS; round++, left = []) {
       const found = await Promise.all([...looks.values()].map(({ look }) => look(true).catch(() => [])));
-      left = [...left, ...found.flat()].filter((each) => !isTask(each) && !before.has(each.unit));
+      left = [...left, ...found.flat()].filter((each) => mayLast(each) && !before.has(each.unit));
       if (left.length === 0) return;
       await refuseUnits(left, STOP_MS, before);
     }
@@ -439,7 +448,8 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
       const text = call.join(" ");
       if (launcherAskedBy(text) !== undefined) return called({ words: call, phase: "start" });
       if (OF_PODMAN.test(text) || looks.has(text)) return;
-      if (basename(call[0] ?? "") === "systemd-run") add(text, lookForSteps(watched, [text], before));
+      if (basename(call[0] ?? "") === "systemd-run")
+        add(text, lookForSteps(watched, [text], before, beganAt));
       else if (namesToStart(call).length > 0) {
         const look = lookForCall(watched, call, before, beganAt);
         const isNew = ({ unit, state, isRestart }: BegunUnit): boolean =>

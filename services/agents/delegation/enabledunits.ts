@@ -51,7 +51,8 @@ async function linksFor(
     // A file's heading has the name that an alias stands for.
     const lines = (await textOf(unit).catch(() => "")).matchAll(/^Also *=(.*)|^# \/\S*\/(\S+)$/gm);
     for (const [, also, own] of lines)
-      for (const name of (also ?? own!).match(/\S+/g) ?? []) if (!name.endsWith(".conf")) units.add(name);
+      for (const name of (also ?? own!).match(/\S+/g) ?? [])
+        if (!name.endsWith(".conf")) units.add(name.replace(/%[iI]/, /@([^.]*)/.exec(unit)?.[1] ?? ""));
   }
   const has = (unit: string): boolean => units.has(unit) || units.has(unit.replace(/\.service$/, ""));
   // A template may have a DefaultInstance=.

@@ -98,7 +98,7 @@ function requestOf(client: string): RegExp {
 export const OF_USERS = {
   systemctl: /(^|[\s/])systemctl\s(?=.*--user)(.*\s)?(start|(reload-or-)?restart|isolate|--now)(\s|$)/,
   "systemd-run":
-    /(^|[\s/])systemd-run\s(?!((-[upE]|--unit|--slice) [^-]\S* |-\S+ )*--scope\s)(.*\s)?--user\s/,
+    /(^|[\s/])systemd-run\s(?!((-[upE]|--(unit|slice|property|setenv)) [^-]\S* |-\S+ )*--scope\s)(.*\s)?--user\s/,
   busctl: /(^|[\s/])busctl\s(?=.*--user).*\s(Start|(ReloadOr)?Restart|StartTransient)Unit\s/,
   "dbus-send": /(^|[\s/])dbus-send\s(?!.*--(system|bus|peer)\b).*\.(Start|(ReloadOr)?Restart)Unit\s/,
   gdbus: /(^|[\s/])gdbus\s(?=.*(--session|-e)\s).*\.(Start|(ReloadOr)?Restart|StartTransient)Unit\s/,

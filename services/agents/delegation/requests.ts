@@ -12,15 +12,16 @@ import { endRemains, isPopulated } from "../cgroup.ts";
 import { hasOwnGuard } from "../reserved.ts";
 import { hasSystemd, isShuttingDown, systemctl } from "../systemctl.ts";
 import { monotonicNow, type UnitState, unitStates } from "../unit.ts";
-import { isDisabled, listProperty } from "../unitstate.ts";
+import { listProperty } from "../unitstate.ts";
 import { armedAmong, namesToStart, needsOf, servicesAskedBy } from "./askedunits.ts";
 import {
+  isDisabled,
   STOP_ROUNDS,
   serviceOf,
   type UnitRuns,
   unitRuns,
   unitsAtWork,
-  unitsBegunSince,
+  unitsMadeSince,
 } from "./begununits.ts";
 import { type Call, watchCalls } from "./calls.ts";
 import { asksFor, isMachinesOwn } from "./command.ts";
@@ -48,14 +49,17 @@ const SHUTDOWN_MS: Millis = 5000;
 const noting = new Map<string, Promise<unknown>>();
 export const requestsNoted = (name: string) => noting.get(name);
 
+/** The units that a call has led to so far. It `isOpen` while a task is at work, which may yet leave or start more. */
+interface Found {
+  readonly units: readonly string[];
+  readonly isOpen: boolean;
+}
+
 /** With what those pull in. `since` is by systemd's clock. */
-async function newUnitsOf(call: readonly string[], before: UnitRuns, since: Millis): Promise<string[]> {
-  if (makesUnit(call)) {
-    const made = (await unitsBegunSince(before)).filter(
-      (each) => each.isTransient && asksFor(call.join(" "), each),
-    );
-    return made.flatMap(({ unit }) => [unit, serviceOf(unit)]);
-  }
+async function newUnitsOf(call: readonly string[], before: UnitRuns, since: Millis): Promise<Found> {
+  const made = (makesUnit(call) ? await unitsMadeSince(before, since) : [])
+    .filter((each) => each.isTransient && asksFor(call.join(" "), each))
+    .flatMap(({ unit }) => [unit, serviceOf(unit)]);
   const [asked, needs] = await Promise.all([servicesAskedBy(call), needsOf(call, since)]);
   const needed = needs.services.length === 0 ? [] : [...(await unitStates(needs.services))];
   const servers = needed.flatMap(([unit, { type, busy, cgroup }]) =>
@@ -66,10 +70,16 @@ async function newUnitsOf(call: readonly string[], before: UnitRuns, since: Mill
   const disabled = (await unitsAtWork(asked, before)).flatMap(({ unit, state }) =>
     state !== undefined && isDisabled(state) ? unit : [],
   );
-  return [...asked, ...servers, ...armed].filter((unit) => !before.has(unit) || disabled.includes(unit));
+  const others = [...asked, ...servers, ...armed].filter(
+    (unit) => !before.has(unit) || disabled.includes(unit),
+  );
+  return {
+    units: [...made, ...others],
+    isOpen: needed.some(([, { type, busy }]) => type === "oneshot" && busy),
+  };
 }
 
-/** The units that a call has led to so far. It is `isOpen` while a user's task is at work, which may start others. */
+/** In the system's manager and in those of users. */
 async function lookAt({ words, ids, begunAt }: Call, before: UnitRuns, since: Millis) {
   const client = launcherAskedBy(words.join(" "))?.name ?? "";
   // The `--user` of a call of `systemd-run` may be its program's.
@@ -78,12 +88,12 @@ async function lookAt({ words, ids, begunAt }: Call, before: UnitRuns, since: Mi
     client in OF_USERS ? userUnitsOrdered(client, namesOrderedBy(words, ids[0]), begunAt - TICK_MS) : [],
   ]);
   return {
-    units: [...ofSystem, ...ofUsers.map(nameOfUserUnit)],
+    units: [...ofSystem.units, ...ofUsers.map(nameOfUserUnit)],
     hasArrived:
-      ofSystem.length > 0 ||
+      ofSystem.units.length > 0 ||
       ofUsers.some(({ isAtWork }) => isAtWork) ||
       !(makesUnit(words) || client in OF_USERS),
-    isOpen: ofUsers.some(({ isAtWork, isPassing }) => isAtWork && isPassing),
+    isOpen: ofSystem.isOpen || ofUsers.some(({ isAtWork, isPassing }) => isAtWork && isPassing),
   };
 }
 

@@ -65,3 +65,36 @@ test("G14: with hard proofs, the stop also ends a unit's follower, and what a ta
   assert.equal((await driver.ask("stop")).value, null);
   assert.equal((await machine.tryRun(["pgrep", "-af", "sleep 350[0-9]"])).stdout, "");
 });
+
+const WORK = "sleep 3490";
+for (const [how, order] of [
+  ["behind a slow wrapper", "start front"],
+  ["on this machine by its name", "-M .host start plain"],
+  ["as what a transient unit wants", "run -p Wants=plain.service true"],
+  ["as what a transient unit leaves", `run -p KillMode=process sh -c '${WORK} &'`],
+  ["as what a unit's main process leaves", "start leaves"],
+] as const)
+  test(`G14: a server that is ordered ${how} ends with a script, and a command is refused for it`, async () => {
+    for (const [unit, text] of Object.entries({
+      plain: `[Service]\nExecStart=${WORK}\n`,
+      leaves: `[Service]\nKillMode=process\nExecStart=sh -c "${WORK} &"\n`,
+      slow: `[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=sh -c "sleep 2; ${WORK} &"\n`,
+      front: "[Unit]\nWants=slow.service\nAfter=slow.service\n[Service]\nExecStart=sleep 999\n",
+    }))
+      await machine.write(`/etc/systemd/system/${unit}.service`, text);
+    const call = `$(echo /usr/bin/system)${order.startsWith("run") ? "d-" : "ctl "}${order}`;
+    const [driver, [start, ...rest]] = [newDriver(), MARKING];
+    const calls = `for i in 1 2 3; do ${call}; sleep 0.2; done`;
+    await driver.ask("start", await script(`${calls}; ${start}`, ...rest, "hard"));
+    assert.equal(await isRunning(WORK), true);
+    assert.equal((await driver.ask("stop")).value, null);
+    assert.equal(await isRunning(WORK), false, "after the script");
+    await driver.ask("start", command(`${calls}; sleep 1000`));
+    await until("its refusal", () => driver.exits.length > 0);
+    assert.equal((await driver.ask("stop")).value, null);
+    assert.equal(await isRunning(WORK), false, "after the command");
+    assert.doesNotMatch(
+      (await machine.tryRun(["systemctl", "is-active", "slow", "front"])).stdout,
+      /^activ/m,
+    );
+  });
