@@ -134,7 +134,7 @@ export async function armedAmong(triggers: readonly string[], since: Millis): Pr
 
 export interface Needs {
   readonly services: readonly string[];
-  /** Those of the call, its targets and its tasks. A server's own are judged with that server. */
+  /** Those of the call, its targets and its tasks. A server's own count only if it counts as a task. */
   readonly triggers: readonly string[];
   /** The steps of the tasks among them. */
   readonly steps: readonly string[];
@@ -156,7 +156,9 @@ export async function needsOf(
         !startsAtBoot({ wantedBy: listProperty(text, "WantedBy") }),
     );
     steps.push(...(await shellStepsIn(tasks.flatMap((text) => commandsIn(text, "ExecStart")))));
-    const noServers = texts.filter((text) => /^(oneshot)?$/.test(property("Type", text)));
+    const noServers = texts.filter(
+      (text) => tasks.includes(text) || /^(oneshot)?$/.test(property("Type", text)),
+    );
     armed.push(...noServers.flatMap((text) => broughtUpBy(text, since)), ...unitsStartedBy(steps));
     const named = [...texts.flatMap((text) => broughtUpBy(text, since)), ...unitsStartedBy(steps)];
     next = [...new Set(named)].filter(

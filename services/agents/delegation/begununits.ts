@@ -86,12 +86,12 @@ export async function unitsBegunSince(before: UnitRuns, asked: readonly string[]
     );
 }
 
-/** With each transient service that has begun since then, by systemd's clock, and has ended but for its workers. */
+/** With each transient service that has begun since then, by systemd's clock, and has left workers or awaits a retry. */
 export async function unitsMadeSince(before: UnitRuns, since: Millis): Promise<BegunUnit[]> {
   const [begun, runs] = [await unitsBegunSince(before), unitRuns()];
   const ended = namesIn(TRANSIENT).filter((unit) => unit.endsWith(".service") && !runs.has(unit));
   const left = (await unitsOutside(ended, before)).filter(
-    ({ state }) => state.startedAt >= since && isPopulated(state.cgroup),
+    ({ state }) => state.startedAt >= since && (isPopulated(state.cgroup) || state.active === "activating"),
   );
   return [...begun, ...left];
 }

@@ -144,8 +144,8 @@ export interface Watched {
   warn(text: string): void;
 }
 
-/** Looks for the units of one start. */
-type Look = (isLast: boolean) => Promise<BegunUnit[]>;
+/** Looks for the units of one start. Once the member `isRefused`, also for what those servers have started. */
+type Look = (isRefused?: boolean) => Promise<BegunUnit[]>;
 
 function lookForSteps(
   { spec, runtimeDirectory }: Watched,
@@ -199,10 +199,12 @@ function lookForCall(watched: Watched, call: readonly string[], before: UnitRuns
   let askedByOthers: (() => Promise<string[]>) | undefined;
   let queued: readonly string[] = [];
   let tasksEndedAt = Number.POSITIVE_INFINITY;
-  return async (isLast) => {
+  return async (isRefused) => {
     if (watched.spec.type === "resource") hadBooted ??= await hasBootedBy(beganAt);
     asked ??= await servicesAskedBy(call);
     needs ??= await needsOf(call, armedFrom);
+    if (isRefused)
+      needs = { ...(await needsOf(call, armedFrom, { readsServers: true })), steps: needs.steps };
     const steps = needs.steps.filter((step) => STARTS.test(step));
     const isComputed = needs.steps.some(computesUnit);
     if (isComputed)
@@ -211,7 +213,7 @@ function lookForCall(watched: Watched, call: readonly string[], before: UnitRuns
       unitsAtWork(asked, before),
       unitsAtWork(needs.services, before),
       // As by `service nginx start` or `systemd-run`.
-      steps.length === 0 ? [] : lookForSteps(watched, steps, before, beganAt)(isLast),
+      steps.length === 0 ? [] : lookForSteps(watched, steps, before, beganAt)(),
       unitsArmedBy(needs.triggers, armedFrom, before),
     ]);
     if (armed.length > 0) return armed;
@@ -407,7 +409,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
       const refusal =
         hasRestartPolicy && asked.size === 0 ? `${RESTART_POLICY}, and that container` : launched;
       for (const [text, entry] of [...looks]) {
-        const found = await entry.look(isLast).catch(() => []);
+        const found = await entry.look().catch(() => []);
         // No text names the unit that `systemd-run` makes.
         watched.foundTasks(found.flatMap((each) => (isTask(each) && each.isTransient ? each.unit : [])));
         const own = found.filter((each) => !isTask(each));
@@ -454,7 +456,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
         const look = lookForCall(watched, call, before, beganAt);
         const isNew = ({ unit, state, isRestart }: BegunUnit): boolean =>
           !isRestart && !(state && isMachinesOwn(unit, state));
-        add(text, async (isLast) => (await look(isLast)).filter(isNew));
+        add(text, async (isRefused) => (await look(isRefused)).filter(isNew));
       }
     },
     isRefusing: () => refused.length > 0,

@@ -60,7 +60,10 @@ async function newUnitsOf(call: readonly string[], before: UnitRuns, since: Mill
   const made = (makesUnit(call) ? await unitsMadeSince(before, since) : [])
     .filter((each) => each.isTransient && asksFor(call.join(" "), each))
     .flatMap(({ unit }) => [unit, serviceOf(unit)]);
-  const [asked, needs] = await Promise.all([servicesAskedBy(call), needsOf(call, since)]);
+  const [asked, needs] = await Promise.all([
+    servicesAskedBy(call),
+    needsOf(call, since, { readsServers: true }),
+  ]);
   const needed = needs.services.length === 0 ? [] : [...(await unitStates(needs.services))];
   const servers = needed.flatMap(([unit, { type, busy, cgroup }]) =>
     type !== "oneshot" || (!busy && isPopulated(cgroup)) ? unit : [],

@@ -454,6 +454,7 @@ test("X3: a package's helper that a stop merely ends is not the member's service
 
 for (const [how, file, install, link] of [
   ["by Also= alone", "lead.service", "Also=behind.service", "behind.service"],
+  ["by Also= with its instance", "pair@a.service", "Also=behind@%i.service", "behind@a.service"],
   [
     "as a default instance",
     "many@.service",
@@ -462,10 +463,11 @@ for (const [how, file, install, link] of [
   ],
 ] as const)
   test(`G14: a unit that a script enables ${how} is out of the boot`, async () => {
-    await machine.write(
-      "/etc/systemd/system/behind.service",
-      "[Service]\nExecStart=true\n[Install]\nWantedBy=multi-user.target\n",
-    );
+    for (const unit of ["behind", "behind@"])
+      await machine.write(
+        `/etc/systemd/system/${unit}.service`,
+        "[Service]\nExecStart=true\n[Install]\nWantedBy=multi-user.target\n",
+      );
     await machine.write(`/etc/systemd/system/${file}`, `[Service]\nExecStart=true\n[Install]\n${install}\n`);
     await machine.run(["sh", "-c", STOP]);
     const driver = newDriver();

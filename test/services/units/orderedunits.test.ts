@@ -73,15 +73,23 @@ for (const [how, order] of [
   ["as what a transient unit wants", "run -p Wants=plain.service true"],
   ["as what a transient unit leaves", `run -p KillMode=process sh -c '${WORK} &'`],
   ["as what a unit's main process leaves", "start leaves"],
+  ["by a server's preparation", "start calls"],
+  ["by a server's timer", "start arms"],
+  ["with its own socket", "start listens"],
 ] as const)
   test(`G14: a server that is ordered ${how} ends with a script, and a command is refused for it`, async () => {
     for (const [unit, text] of Object.entries({
       plain: `[Service]\nExecStart=${WORK}\n`,
       leaves: `[Service]\nKillMode=process\nExecStart=sh -c "${WORK} &"\n`,
       slow: `[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=sh -c "sleep 2; ${WORK} &"\n`,
+      calls: "[Service]\nExecStartPre=systemctl start plain\nExecStart=sleep 999\n",
+      arms: "[Unit]\nWants=plain.timer\n[Service]\nExecStart=sleep 999\n",
+      listens: `[Unit]\nRequires=listens.socket\n[Service]\nExecStart=${WORK}\n`,
       front: "[Unit]\nWants=slow.service\nAfter=slow.service\n[Service]\nExecStart=sleep 999\n",
     }))
       await machine.write(`/etc/systemd/system/${unit}.service`, text);
+    await machine.write("/etc/systemd/system/plain.timer", "[Timer]\nOnActiveSec=1ms\nAccuracySec=1ms\n");
+    await machine.write("/etc/systemd/system/listens.socket", "[Socket]\nListenStream=/run/listens\n");
     const call = `$(echo /usr/bin/system)${order.startsWith("run") ? "d-" : "ctl "}${order}`;
     const [driver, [start, ...rest]] = [newDriver(), MARKING];
     const calls = `for i in 1 2 3; do ${call}; sleep 0.2; done`;
@@ -94,7 +102,19 @@ for (const [how, order] of [
     assert.equal((await driver.ask("stop")).value, null);
     assert.equal(await isRunning(WORK), false, "after the command");
     assert.doesNotMatch(
-      (await machine.tryRun(["systemctl", "is-active", "slow", "front"])).stdout,
+      (await machine.tryRun(["systemctl", "is-active", "slow", "front", "plain.timer", "listens.socket"]))
+        .stdout,
       /^activ/m,
     );
   });
+
+test("G14: with hard proofs, a transient unit that awaits its next try ends with the script", async () => {
+  const call = "/usr/bin/systemd-run -u again -p Restart=always -p RestartSec=1h false";
+  const [driver, [start, ...rest]] = [newDriver(), MARKING];
+  await driver.ask(
+    "start",
+    await script(`for i in 1 2 3; do ${call}; sleep 0.2; done; ${start}`, ...rest, "hard"),
+  );
+  assert.equal((await driver.ask("stop")).value, null);
+  assert.doesNotMatch((await machine.tryRun(["systemctl", "is-active", "again"])).stdout, /^activ/);
+});
