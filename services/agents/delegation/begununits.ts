@@ -86,7 +86,7 @@ export async function unitsBegunSince(before: UnitRuns, asked: readonly string[]
     );
 }
 
-/** With each transient service that has begun since then, by systemd's clock, and has left workers or awaits a retry. */
+/** With each transient service that has begun `since`, by systemd's clock, and has left workers or awaits a retry. */
 export async function unitsMadeSince(before: UnitRuns, since: Millis): Promise<BegunUnit[]> {
   const [begun, runs] = [await unitsBegunSince(before), unitRuns()];
   const ended = namesIn(TRANSIENT).filter((unit) => unit.endsWith(".service") && !runs.has(unit));

@@ -17,7 +17,10 @@ sub has_remains {
   my ($state, $since) = @_;
   return 0 if !is_over($state) || $state->{StateChangeTimestampMonotonic} < $since - 1000000;
   my $began = $state->{InactiveExitTimestampMonotonic} / 10000 - 2;
-  return scalar grep { get("/proc/$_/stat") =~ /.*\)(?: \S+){19} (\d+)/s && $1 >= $began } processes_of_units($state);
+  my %is_inside = map { $_ => 1 } my @pids = processes_of_units($state);
+  # An earlier run's worker may have young children.
+  return scalar grep { get("/proc/$_/stat") =~ /.*\) \S (\d+)(?: \S+){17} (\d+)/s && !$is_inside{$1} && $2 >= $began }
+    @pids;
 }
 # The states of such tasks among those that the unit's start has pulled in.
 sub remains_behind {

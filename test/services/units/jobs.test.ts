@@ -255,3 +255,16 @@ for (const [how, unit] of [
     await until("the job's end", async () => !(await has("/run/systemd/transient/waiter.service")));
     assert.equal(await works(), false);
   });
+
+test("a job leaves the worker of an earlier run of its task alone", async (t) => {
+  const line = `[ -e /run/kept ] || { : >/run/kept; ${WORK} & while sleep 0.2; do :; done & }; sleep 1`;
+  await machine.write(
+    "/etc/systemd/system/keeps.service",
+    `[Service]\nType=oneshot\nKillMode=process\nExecStart=sh -c "${line}"\n`,
+  );
+  await machine.run(["systemctl", "start", "keeps"]);
+  t.after(() => machine.run(["systemctl", "kill", "-sKILL", "keeps"]));
+  await startJob("systemctl start keeps");
+  await until("the job's end", async () => !(await has("/run/systemd/transient/waiter.service")));
+  assert.equal(await works(), true);
+});
