@@ -464,7 +464,8 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
       ending.abort();
       news.abort();
       verdict = verdict.then(async (why) => {
-        if (why !== null)
+        // Its trial may have refused a resource.
+        if (why !== null || isOnTrial)
           await nextTurn()
             .then(sweep)
             .catch(() => {});

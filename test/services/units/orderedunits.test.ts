@@ -118,3 +118,17 @@ test("G14: with hard proofs, a transient unit that awaits its next try ends with
   assert.equal((await driver.ask("stop")).value, null);
   assert.doesNotMatch((await machine.tryRun(["systemctl", "is-active", "again"])).stdout, /^activ/);
 });
+
+test("G14: a script that is refused for a server leaves no timer of that server", async () => {
+  await machine.write("/etc/systemd/system/nightly.service", `[Service]\nExecStart=${WORK}\n`);
+  await machine.write("/etc/systemd/system/nightly.timer", "[Timer]\nOnActiveSec=1h\n");
+  await machine.write(
+    "/etc/systemd/system/app.service",
+    "[Unit]\nWants=nightly.timer\n[Service]\nExecStart=sleep 999\n",
+  );
+  const driver = newDriver();
+  const spec = await script(CALLS.replace("demo", "app"), "systemctl stop app", "systemctl is-active app");
+  assert.match(String((await driver.ask("start", spec)).value), /it has systemd run app\.service/);
+  assert.equal((await driver.ask("stop")).value, null);
+  assert.equal((await machine.tryRun(["systemctl", "is-active", "nightly.timer"])).stdout, "inactive\n");
+});
