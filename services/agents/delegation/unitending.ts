@@ -217,7 +217,7 @@ sub awaited_of {
   my ($manager, $state, $awaits_end, $run, $since) = @_;
   return !is_over($state) || (my @left = processes_of_units($state)) ? $state : () if $awaits_end == ${DOOMED};
   return $state if ($awaits_end == 1 || $state->{Type} eq 'oneshot') && $run =~ /^(-|$state->{InvocationID})$/
-    && has_remains($state, $since);
+    && has_remains($state, $called_since{"$manager $state->{Id}"} // $since);
   return !is_over($state) && $state->{ActiveState} =~ /^(activating|inactive|failed)$/ ? $state : ()
     if $awaits_end == ${WHILE_STARTING};
   # A later run is another's, such as a timer's.

@@ -129,7 +129,10 @@ async function workIn(uid: number, spelt: readonly string[], words: readonly str
   const asked = await statesOf(uid, SHOWN, spelt).catch((error) =>
     hasHung(error) ? Promise.reject(error) : [],
   );
-  const loaded = await statesOf(uid, SHOWN, LOADED);
+  // A unit is at work for as long as KillMode= has left a process.
+  const loaded = (await statesOf(uid, SHOWN, LOADED)).map((state) =>
+    !isAtWork(state) && isPopulated(cgroupsOf(uid, state)) ? { ...state, ActiveState: "active" } : state,
+  );
   const all = [...asked.filter(({ Id }) => !loaded.some((state) => state.Id === Id)), ...loaded];
   return workAmong(all, spelt.length > 0 ? asked : madeFor(words, all, from), from);
 }

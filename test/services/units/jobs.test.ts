@@ -257,7 +257,7 @@ for (const [how, unit] of [
   });
 
 test("a job leaves the worker of an earlier run of its task alone", async (t) => {
-  const line = `[ -e /run/kept ] || { : >/run/kept; ${WORK} & while sleep 0.2; do :; done & }; sleep 1`;
+  const line = `[ -e /run/kept ] || { : >/run/kept; ${WORK} & while sleep 0.2; do :; done & }; sleep 2`;
   await machine.write(
     "/etc/systemd/system/keeps.service",
     `[Service]\nType=oneshot\nKillMode=process\nExecStart=sh -c "${line}"\n`,
@@ -267,4 +267,15 @@ test("a job leaves the worker of an earlier run of its task alone", async (t) =>
   await startJob("systemctl start keeps");
   await until("the job's end", async () => !(await has("/run/systemd/transient/waiter.service")));
   assert.equal(await works(), true);
+});
+
+test("G13: the worker of a task's first run ends with a job that runs that task twice", async () => {
+  const line = `[ -e /run/ran ] || { : >/run/ran; ${WORK} & }; sleep 2`;
+  await machine.write(
+    "/etc/systemd/system/twice.service",
+    `[Service]\nType=oneshot\nKillMode=process\nExecStart=sh -c "${line}"\n`,
+  );
+  await startJob("systemctl start twice; systemctl start twice");
+  await until("the job's end", async () => !(await has("/run/systemd/transient/waiter.service")));
+  assert.equal(await works(), false);
 });

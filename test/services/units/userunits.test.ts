@@ -14,6 +14,7 @@ const UNITS = {
   "plain.timer": "[Timer]\nOnActiveSec=2\nAccuracySec=10ms\n",
   "forks.service": `${TASK}RemainAfterExit=yes\nExecStart=sh -c "${WORK} &"\n`,
   "sheds.service": `[Service]\nKillMode=process\nExecStart=sh -c "${WORK} & wait"\n`,
+  "drops.service": `${TASK}KillMode=process\nExecStart=sh -c "${WORK} &"\n`,
   "asks.service": `${TASK}ExecStart=systemctl --user start tardy.timer\n`,
   "leads.service": `[Unit]\nOnSuccess=plain.service\nOnFailure=plain.service\n${TASK}ExecStart=sleep 100\n`,
   "needs.service": "[Unit]\nRequires=plain.service\n[Service]\nExecStart=sleep 1000\n",
@@ -50,6 +51,7 @@ test("G14: a user's service that comes late, or by a timer, is stopped and its m
     ["systemctl --user start tardy.timer", "tardy.timer"],
     ["/usr/bin/systemd-run --user --on-active=1h --unit=made sleep 3498", "made.timer"],
     ["systemctl --user start --no-block leads", "plain"],
+    ["systemctl --user start drops", "drops"],
     [`busctl --user call ${MANAGER} StartUnit ss tardy.timer replace`, "tardy.timer"],
   ] as const) {
     const driver = newDriver();
