@@ -5,7 +5,7 @@ import { messageOf } from "../../errors.ts";
 import { objectionsToAddress } from "./agent/parameters.ts";
 import { checkLabel, type Deadline, type Driver } from "./driver.ts";
 import { readSecret } from "./secret.ts";
-import { type Plug, plugsFor, plugsOf } from "./wti/plugs.ts";
+import { type Plug, plugFor, plugsOf } from "./wti/plugs.ts";
 import { Telnet } from "./wti/telnet.ts";
 
 const TELNET_PORT = 23;
@@ -24,25 +24,22 @@ export function wtiDriver(spec: RemoteDeviceSpec): Driver {
   return {
     switch: (outlet, action, deadline, spared) =>
       inSession(spec, deadline, async (telnet) => {
-        // By number, so that exactly the plugs are switched whose status is read.
-        for (const { id, name } of plugsFor(await list(telnet), outlet)) {
-          if (action === "off") checkLabel(name, spared);
-          telnet.send(`/${action} ${id},y`);
-          let answer = await telnet.expect(PROMPT, CONFIRM);
-          if (CONFIRM.test(answer)) {
-            telnet.send("y");
-            answer = await telnet.expect(PROMPT);
-          }
-          if (/^ *(?:invalid|access denied)/im.test(answer))
-            throw new Error(`the switch refuses /${action} ${id}`);
+        // By number, so that exactly the plug is switched whose status is read.
+        const { id, name } = plugFor(await list(telnet), outlet);
+        if (action === "off") checkLabel(name, spared);
+        telnet.send(`/${action} ${id},y`);
+        let answer = await telnet.expect(PROMPT, CONFIRM);
+        if (CONFIRM.test(answer)) {
+          telnet.send("y");
+          answer = await telnet.expect(PROMPT);
         }
+        if (/^ *(?:invalid|access denied)/im.test(answer))
+          throw new Error(`the switch refuses /${action} ${id}`);
       }),
     read: (outlet, deadline) =>
       inSession(spec, deadline, async (telnet) => {
-        const plugs = plugsFor(await list(telnet), outlet);
-        const label = plugs[0]?.name ?? "";
-        if (plugs.every(({ status }) => status === "off")) return { status: "off", label };
-        if (plugs.some(({ status }) => status === "on")) return { status: "on", label };
+        const { status, name: label } = plugFor(await list(telnet), outlet);
+        if (status === "off" || status === "on") return { status, label };
         throw new Error(`the switch shows outlet ${outlet} as neither on nor off`);
       }),
   };

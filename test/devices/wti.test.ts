@@ -48,12 +48,15 @@ test("outlet 01 is plug 1", async (t) => {
   assert.deepEqual(thrown, ["1 off"]);
 });
 
-test("R8: a name that two plugs carry is off only when both are, read in a new session", async (t) => {
-  const { device, wti } = await emulated(t);
+test("R8: a name that two plugs carry is refused, and each is read by its number in a new session", async (t) => {
+  const { device, wti, thrown } = await emulated(t);
+  assert.equal(await device().command("beta", "off", LONG_MS), false);
+  assert.match(device().trouble() ?? "", /calls plugs 3 and 4 beta; list each supply by its number/);
   await device().command("3", "off", LONG_MS);
-  assert.equal(await answerOf(device(), "beta"), "on");
-  await device().command("beta", "off", LONG_MS);
-  assert.equal(await answerOf(device(), "beta"), "off");
+  assert.deepEqual(
+    [await answerOf(device(), "3"), await answerOf(device(), "4"), thrown],
+    ["off", "on", ["3 off"]],
+  );
   assert.equal(wti.sessions.admitted, 4);
 });
 

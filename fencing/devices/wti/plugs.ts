@@ -27,12 +27,17 @@ export function plugsOf(listing: string): Plug[] {
 
 const withoutZeros = (id: string): string => id.replace(/^0+(?=\d+$)/, "");
 
-/** The plug with that number, or all plugs with that name: a machine may have two supplies. */
-export function plugsFor(plugs: readonly Plug[], outlet: string): Plug[] {
+/** The plug with that number or name. If a name could stand for two, the loss of one would go unnoticed (R8). */
+export function plugFor(plugs: readonly Plug[], outlet: string): Plug {
   const wanted = outlet.toLowerCase();
   const numbered = plugs.filter(({ id }) => withoutZeros(id) === withoutZeros(wanted));
   const found = numbered.length > 0 ? numbered : plugs.filter(({ name }) => name === wanted);
-  if (found.length > 0) return found;
+  if (found.length === 1) return found[0]!;
+  if (found.length > 1)
+    throw new Error(
+      `the switch calls plugs ${found.map(({ id }) => id).join(" and ")} ${outlet}; ` +
+        "list each supply by its number in the node's power, or rename one",
+    );
   const there = plugs.map(({ id, name }) => `${id} ${name}`).join(", ");
   throw new Error(`the switch has no outlet ${outlet}; it lists ${there || "none"}`);
 }
