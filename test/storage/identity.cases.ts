@@ -287,6 +287,16 @@ test("X10: so is the UUID of a Btrfs, and a start does not mount either", { skip
   assert.deepEqual([ambiguity, clearedDisk?.fileSystem.split(" ")[0]], [undefined, "btrfs"]);
   await sh("cp --sparse=always two.img old.img");
   await attach("old.img");
+  const byId = async (path: string) => {
+    const disk = { path, number: (await sh(`stat -c %Hr:%Lr ${path}`)).trim() };
+    return ambiguityOf("/dev/disk/by-id/wwn-0x5000c500a1b2c3d4", disk, clearedDisk!, []);
+  };
+  assert.match(
+    (await byId(one)) ?? "",
+    /Btrfs may take .* detach the copy/,
+    "an id names only one of its devices",
+  );
+  assert.equal(await byId(two), null);
   assert.match((await survey()).ambiguity ?? "", /one is a copy/);
   await assert.rejects(start({ ...member, clearedDisk: clearedDisk! }), /one is a copy/);
   await stop(member);

@@ -78,10 +78,13 @@ export async function ambiguityOf(
   sought: readonly DiskIdentity[],
 ): Promise<string | null> {
   const hasIds = [found, ...sought].every(({ medium }) => isWorldwide(medium));
-  if (hasIds || found.fileSystem === "" || !mayMeanCopy(name, disk)) return null;
-  const copy = await copyOf(disk.number, found.fileSystem);
+  const isCertain = !mayMeanCopy(name, disk);
+  if (hasIds || found.fileSystem === "" || (isCertain && !found.fileSystem.startsWith("btrfs "))) return null;
+  const copy = await copyOf(disk.number, found.fileSystem, isCertain);
   if (copy === null) return null;
   const [one, other] = copy.paths;
+  if (isCertain)
+    return `Btrfs may take ${one} or ${other} beside ${name}, and one is a copy of the other; detach the copy`;
   const fault = copy.isUnread
     ? `${other} cannot be read, so ${one} may be a copy of it; repair or detach it`
     : `${name} may mean ${one} or ${other}, and one is a copy of the other; ` +

@@ -1,6 +1,6 @@
 /** Searches this machine's devices by their signatures: for another node's disk (X12), or for a copy (X10). */
 import { execFile } from "node:child_process";
-import { existsSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { type Disk, devicesOf, knownDisk } from "./disks.ts";
@@ -30,7 +30,17 @@ const nameOf = (number: string): string => /^DEVNAME=(.*)/m.exec(of(number, "uev
 
 /** Undefined in a container that has a volume on the device, but not the device. */
 export const pathOf = (number: string): string | undefined =>
-  (knownDisk(`/dev/${nameOf(number)}`) ?? knownDisk(`/dev/mapper/${of(number, "dm/name")}`))?.path;
+  (
+    knownDisk(`/dev/${nameOf(number)}`) ??
+    knownDisk(`/dev/mapper/${of(number, "dm/name")}`) ??
+    renamed(number)
+  )?.path;
+
+/** A container may have been given the device under another name. */
+const renamed = (number: string): Disk | undefined =>
+  readdirSync("/dev", { withFileTypes: true })
+    .flatMap((each) => (each.isBlockDevice() && knownDisk(`/dev/${each.name}`)) || [])
+    .find((disk) => disk.number === number);
 
 /** The device and all below it. What lies below DRBD belongs to this machine alone. */
 function stackOf(number: string): string[] {
@@ -130,20 +140,23 @@ export interface Copy {
   readonly isUnread?: true;
 }
 
-/** Two devices that have this device's file system, and are neither one disk nor two parts of one Btrfs (X10). */
-export async function copyOf(number: string, fileSystem: string): Promise<Copy | null> {
+/**
+ * Two devices that have this device's file system, and are neither one disk nor two parts of one Btrfs (X10).
+ * If this device `isCertain`, only the other parts of a Btrfs count, which the kernel chooses by itself.
+ */
+export async function copyOf(number: string, fileSystem: string, isCertain = false): Promise<Copy | null> {
   const areApart = (a: string, b: string): boolean => !overlap(extentOf(a), extentOf(b));
   const others = allDevices().filter((each) => !isHeld(each) && areApart(each, number));
   const isAlike = (each: string): boolean => of(each, "size") === of(number, "size");
   const read = (each: string) => readWithin(each, isAlike(each) ? ALIKE_MS : OTHER_MS);
   const found = await Promise.all((others.length === 0 ? [] : [number, ...others]).map(read));
   const same = found.filter((each) => each.number === number || `${each.TYPE} ${each.UUID}` === fileSystem);
-  for (const a of same) {
+  for (const a of same.filter(({ UUID_SUB }) => !isCertain || UUID_SUB !== found[0]!.UUID_SUB)) {
     const b = same.find((each) => each.UUID_SUB === a.UUID_SUB && areApart(a.number, each.number));
     if (b !== undefined) return { paths: [a.path, b.path] };
   }
   const unread = found.find((each) => each.hasFailed && each.number !== number && isAlike(each.number));
-  return unread === undefined ? null : { paths: [found[0]!.path, unread.path], isUnread: true };
+  return unread === undefined || isCertain ? null : { paths: [found[0]!.path, unread.path], isUnread: true };
 }
 
 export const poolOf = ({ type, source }: Mount): string | null =>

@@ -58,8 +58,8 @@ test("G14: a user's service that comes late, or by a timer, is stopped and its m
     await driver.ask("start", command(`sleep 0.5; ${user.as} ${order}; sleep 1000`));
     await until("the refusal", () => driver.exits.length > 0);
     assert.match(JSON.stringify(driver.exits), /it has \S+ run a program.*a system unit with User=/);
-    assert.match(await user.stateOf(unit), /^(inactive|failed)/);
     assert.equal((await driver.ask("stop")).value, null);
+    assert.match(await user.stateOf(unit), /^(inactive|failed)/);
   }
 });
 
