@@ -2,6 +2,7 @@
 import { existsSync, lstatSync, readdirSync, readlinkSync } from "node:fs";
 import { join } from "node:path";
 import type { Millis } from "../../../consensus/core/types.ts";
+import { messageOf } from "../../../errors.ts";
 import { endRemains, isPopulated } from "../cgroup.ts";
 import { hasOwnGuard } from "../reserved.ts";
 import { systemctl } from "../systemctl.ts";
@@ -174,7 +175,10 @@ export async function refuseUnits(
   const remains = units.flatMap(({ unit, state }) =>
     state !== undefined && unit.endsWith(".service") && !spared.has(unit) ? state.cgroup : [],
   );
-  await endRemains(remains, REMAINS_MS).catch(() => {});
+  const undying = await endRemains(remains, REMAINS_MS).then(
+    () => "",
+    (error) => `; ${messageOf(error)}`,
+  );
   const unstopped = names.filter((unit) => unitRuns().has(unit));
   // The parts of a unit come with it.
   const parts = units.flatMap(({ state }) => [...(state?.parts.keys() ?? [])]);
@@ -192,6 +196,7 @@ export async function refuseUnits(
   return (
     `it has systemd run ${names.join(", ")}, where no guard ends it with the lease; write ${instead} in its place` +
     (mayBeTask ? ", or give that unit Type=oneshot if it ends by itself" : "") +
-    (unstopped.length === 0 ? "" : `, and run: systemctl stop ${unstopped.join(" ")}`)
+    (unstopped.length === 0 ? "" : `, and run: systemctl stop ${unstopped.join(" ")}`) +
+    undying
   );
 }

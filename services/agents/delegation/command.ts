@@ -423,12 +423,16 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
       if (isLast || refusal !== null) return refusal;
     }
   }
+  const unswept = (error: unknown): never[] => {
+    watched.warn(`units that it has asked for may still run; see systemctl list-units: ${messageOf(error)}`);
+    return [];
+  };
   /** A refused member may have made further calls before its end, and a unit's stop may start its follower. */
   async function sweep(): Promise<void> {
     await refuseLaunched(asked, watched);
     let left = refused;
     for (let round = 0; round < STOP_ROUNDS; round++, left = []) {
-      const found = await Promise.all([...looks.values()].map(({ look }) => look(true).catch(() => [])));
+      const found = await Promise.all([...looks.values()].map(({ look }) => look(true).catch(unswept)));
       left = [...left, ...found.flat()].filter((each) => mayLast(each) && !before.has(each.unit));
       if (left.length === 0) return;
       await refuseUnits(left, STOP_MS, before);
@@ -465,10 +469,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
       news.abort();
       verdict = verdict.then(async (why) => {
         // Its trial may have refused a resource.
-        if (why !== null || isOnTrial)
-          await nextTurn()
-            .then(sweep)
-            .catch(() => {});
+        if (why !== null || isOnTrial) await nextTurn().then(sweep).catch(unswept);
         over.abort();
         return why;
       });
