@@ -216,12 +216,13 @@ sub with_sessions {
 sub awaited_of {
   my ($manager, $state, $awaits_end, $run, $since) = @_;
   return !is_over($state) || (my @left = processes_of_units($state)) ? $state : () if $awaits_end == ${DOOMED};
-  return $state if ($awaits_end == 1 || $state->{Type} eq 'oneshot') && $run =~ /^(-|$state->{InvocationID})$/
+  my $is_later = $run ne '-' && $run ne $state->{InvocationID} && !is_retry($state);
+  return $state if ($awaits_end == 1 || $state->{Type} eq 'oneshot') && (is_over($state) || $is_later)
     && has_remains($state, $called_since{"$manager $state->{Id}"} // $since);
   return !is_over($state) && $state->{ActiveState} =~ /^(activating|inactive|failed)$/ ? $state : ()
     if $awaits_end == ${WHILE_STARTING};
   # A later run is another's, such as a timer's.
-  return if is_over($state) || $run ne '-' && $run ne $state->{InvocationID} && !is_retry($state);
+  return if is_over($state) || $is_later;
   return if !$awaits_end && $state->{ActiveEnterTimestampMonotonic} > $since;
   my $is_task = is_at_work($state)
     && ($state->{RemainAfterExit} eq 'no' || $state->{SubState} eq 'reload' || !is_machines($manager, $state, 0));

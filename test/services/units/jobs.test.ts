@@ -257,7 +257,7 @@ for (const [how, unit] of [
   });
 
 test("a job leaves the worker of an earlier run of its task alone", async (t) => {
-  const line = `[ -e /run/kept ] || { : >/run/kept; ${WORK} & while sleep 0.2; do :; done & }; sleep 2`;
+  const line = `[ -e /run/kept ] || { : >/run/kept; ${WORK} & while sleep 0.2; do (sleep 1 &); done & }; sleep 2`;
   await machine.write(
     "/etc/systemd/system/keeps.service",
     `[Service]\nType=oneshot\nKillMode=process\nExecStart=sh -c "${line}"\n`,
@@ -279,3 +279,25 @@ test("G13: the worker of a task's first run ends with a job that runs that task 
   await until("the job's end", async () => !(await has("/run/systemd/transient/waiter.service")));
   assert.equal(await works(), false);
 });
+
+for (const [how, line] of [
+  ["another program runs it again", "systemctl start again; : >/run/first; sleep 4"],
+  ["it runs it behind another unit first", "systemctl start before; systemctl start again"],
+] as const)
+  test(`G13: the worker of a job's task ends with the job although ${how}`, async () => {
+    const once = `[ -e /run/once ] || { : >/run/once; ${WORK} & }; sleep 3`;
+    const task = "[Service]\nType=oneshot\nKillMode=process\nExecStart=";
+    await machine.write("/etc/systemd/system/again.service", `${task}sh -c "${once}"\n`);
+    await machine.write(
+      "/etc/systemd/system/before.service",
+      `[Unit]\nRequires=again.service\nAfter=again.service\n${task}true\n`,
+    );
+    await machine.run(["rm", "-f", "/run/once", "/run/first"]);
+    await startJob(line);
+    if (line.includes("first")) {
+      await until("its first run", () => has("/run/first"));
+      await machine.tryRun(["systemctl", "start", "again"]);
+    }
+    await until("the job's end", async () => !(await has("/run/systemd/transient/waiter.service")));
+    assert.equal(await works(), false);
+  });
