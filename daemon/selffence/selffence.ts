@@ -84,8 +84,10 @@ export class SelfFence {
 
   /** Call at the end of a shutdown, while the loop still runs. It takes the watchdog off the record (F6). */
   async leave(): Promise<void> {
-    this.#watchdog.leaving = true;
+    this.#watchdog.leaving = !this.#mayReset();
     for (let i = 0; i < LEAVING.times && (this.#watchdog.mayRun || this.#mayReset()); i++) {
+      // A node that keeps a lease and resets itself leaves only the watchdog as a proof.
+      this.#watchdog.leaving ||= !this.#mayReset();
       this.tick();
       await sleep(LEAVING.everyMs);
     }

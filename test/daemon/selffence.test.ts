@@ -291,3 +291,15 @@ test("F6: a watchdog whose end does not commit forbids that handover, and is arm
   node.world.entry(node.proposed.splice(0)[0]!);
   assert.deepEqual(await node.live(3), ["feed", "disarm", "arm 5000", "feed"]);
 });
+
+test("F6: a daemon that ends with a failed stop leaves its watchdog on record", async () => {
+  const node = new Node(withWatchdog());
+  await node.live(3);
+  node.phase = "stop-failed";
+  const left = node.fence.leave();
+  assert.deepEqual(
+    (await node.live(20)).filter((each) => each !== "feed"),
+    ["sysrq"],
+  );
+  await left;
+});
