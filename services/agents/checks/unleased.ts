@@ -1,6 +1,6 @@
 /** Finds the work that a check's text hands to another server. No watcher follows a check's calls (G14). */
 import { unitsStartedBy, waitsForItsUnit } from "../delegation/askedunits.ts";
-import { isOfSystem } from "../delegation/command.ts";
+import { isOfSystem } from "../delegation/begununits.ts";
 import { launcherAskedBy } from "../delegation/launchers.ts";
 import { type Commands, shellStepsIn } from "../delegation/texts.ts";
 import { handOvers, MAY_RUN_TWICE, type Unleased } from "../delegation/unleased.ts";

@@ -42,6 +42,11 @@ export function namesToStart(call: readonly string[]): string[] {
   return call.slice(1).some(isOthers) ? [] : namesInOrder(call).filter((name) => name !== ".host");
 }
 
+export const makesUnit = ([program = ""]: readonly string[]): boolean => basename(program) === "systemd-run";
+
+/** Whether it may have the system's manager start a unit. Pure. */
+export const isOrder = (call: readonly string[]): boolean => makesUnit(call) || namesToStart(call).length > 0;
+
 const WAITS = /^(--(wait|pipe|pty|scope)$|-[qrdG]*[Pt])/;
 const HAS_VALUE =
   /^(-[qrdG]*[upEMH]|--(unit|description|slice|[ug]id|nice|setenv|service-type|working-directory|[\w-]*property))$/;
@@ -167,4 +172,13 @@ export async function needsOf(
   }
   const triggers = [...new Set(armed)].filter((unit) => TRIGGER.test(unit));
   return { services: all.filter((unit) => unit.endsWith(".service")), triggers, steps };
+}
+
+/** The services and triggers that a call at `since` leads to, by their settings and texts. */
+export async function reachOf(call: readonly string[], since: Millis): Promise<string[]> {
+  const [asked, { services, triggers }] = await Promise.all([
+    servicesAskedBy(call),
+    needsOf(call, since, { readsServers: true }),
+  ]);
+  return [...new Set([...asked, ...services, ...triggers])];
 }

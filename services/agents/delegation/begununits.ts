@@ -1,6 +1,6 @@
 /** The units that have begun while a member started. The member may have asked systemd for them (G14). */
 import { existsSync, lstatSync, readdirSync, readlinkSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
 import { endRemains, isPopulated } from "../cgroup.ts";
@@ -54,7 +54,7 @@ export const beginningOf = (unit: string): number | undefined =>
   })?.mtimeMs;
 
 /** Logins come and go at any time. A member's own session is under its guard, and has a unit that orders it. */
-const isLogin = (unit: string): boolean =>
+export const isLogin = (unit: string): boolean =>
   /^(session-.*\.scope$|leasehold-after-|(user|user-runtime-dir|(serial-)?getty)@)/.test(unit);
 
 export interface BegunUnit {
@@ -67,7 +67,23 @@ export interface BegunUnit {
   readonly state: UnitState | undefined;
 }
 
-const isTransient = (unit: string): boolean => existsSync(join(TRANSIENT, unit));
+export const isTransient = (unit: string): boolean => existsSync(join(TRANSIENT, unit));
+
+/** Whether the step asks for the unit. A unit of `systemd-run` is known by its program. Pure. */
+export function asksFor(step: string, { unit, isTransient, state }: BegunUnit): boolean {
+  const words = step.split(/[\s=]+/).map((word) => basename(word).replace(/\.service$/, ""));
+  const name = serviceOf(unit).replace(/\.service$/, "");
+  if (!isTransient) return words.some((word) => [name, `${name}ctl`, name.split("@")[0]].includes(word));
+  const program = /path=(\S+)/.exec(state?.command ?? "")?.[1];
+  const marks = [program === undefined ? "--scope" : basename(program), ...(isTrigger(unit) ? [name] : [])];
+  return words.includes("systemd-run") && marks.some((mark) => words.includes(mark));
+}
+
+export const isOfSystem = (unit: string, state: UnitState): boolean =>
+  /^(systemd-(?!\w+spawn@)|dbus[-.]|polkit\.)/.test(unit) && !state.isSites;
+
+export const isMachinesOwn = (unit: string, state: UnitState): boolean =>
+  isOfSystem(unit, state) || startsAtBoot(state);
 
 /**
  * Leaves out members of groups, which have their own guard, and what may begin for another reason, unless the member
@@ -148,6 +164,15 @@ export function isDisabled({ file, isSites, wantedBy, triggers, type, cgroup }: 
 
 const beginsByItself = ({ type, triggers, wasRestarted }: UnitState): boolean =>
   type === "dbus" || wasRestarted === true || triggers.some((each) => !each.endsWith(".socket"));
+
+/** The running services that those sockets have started by Accept=. */
+export function connectionsOf(units: readonly string[]): string[] {
+  const stems = units.flatMap((unit) => /^([^@]+)(@.*)?\.socket$/.exec(unit)?.[1] ?? []);
+  if (stems.length === 0) return [];
+  return [...unitRuns().keys()].filter((unit) =>
+    stems.includes(/^([^@]+)@\d+(-|\.service)/.exec(unit)?.[1] ?? ""),
+  );
+}
 
 /** Stops the units that are not `spared`, and returns why the member is refused. */
 export async function refuseUnits(

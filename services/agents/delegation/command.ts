@@ -12,16 +12,17 @@ import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import type { ServiceSpec } from "../../port.ts";
-import { wrongHere } from "../../resources.ts";
+import { ResourceError, wrongHere } from "../../resources.ts";
 import { isPopulated, processesIn } from "../cgroup.ts";
-import { startingServices } from "../leftjobs.ts";
 import { standIns, suFolder } from "../resources/path.ts";
 import { hasBootedBy, hasSystemd, systemctl } from "../systemctl.ts";
 import { memberOf, OF_TASK, scopesOf, tagOf } from "../tags.ts";
 import { comesBack, containerStepsAmong, GUEST_PROGRAMS, RESTART_POLICY } from "../unguarded.ts";
-import { monotonicNow, type UnitState, unitStates } from "../unit.ts";
+import { monotonicNow, type UnitState } from "../unit.ts";
 import { startsAtBoot } from "../unitstate.ts";
+import { Aftermath, type Order } from "./aftermath.ts";
 import {
+  isOrder,
   type Needs,
   namesToStart,
   needsOf,
@@ -30,17 +31,18 @@ import {
   waitsForItsUnit,
 } from "./askedunits.ts";
 import {
+  asksFor,
   type BegunUnit,
+  connectionsOf,
   isDisabled,
+  isMachinesOwn,
   isTrigger,
   refuseUnits,
   STOP_ROUNDS,
-  serviceOf,
   type UnitRuns,
   unitRuns,
   unitsArmedBy,
   unitsAtWork,
-  unitsBegunSince,
   unitsMadeSince,
 } from "./begununits.ts";
 import { type Call, UNWATCHED, watchCalls } from "./calls.ts";
@@ -51,7 +53,6 @@ import { type Asked, LAUNCH_MS, refuseLaunched } from "./launchedwork.ts";
 import { launcherAskedBy, launcherOfUnread, objectionTo, ownServerTest } from "./launchers.ts";
 import type { LeftWork } from "./leftwork.ts";
 import { CLIENT_FOLDERS, containerNamedBy } from "./namedcontainers.ts";
-import { watchOtherCallers } from "./othercallers.ts";
 import { servicesOrderedBy } from "./supervised.ts";
 import { certainStepsOf, isShell, stepsOf, textsOfCommands } from "./texts.ts";
 import { namesInStep } from "./userunits.ts";
@@ -86,16 +87,6 @@ export function refusingPathOfCheck(runtimeDirectory: string, path = ownPath()):
 /** The steps of a command line or shell script that start something. Pure. */
 export const startingSteps = (text: string): string[] => stepsOf(text).filter((step) => STARTS.test(step));
 
-/** Whether the step asks for the unit. A unit of `systemd-run` is known by its program. Pure. */
-export function asksFor(step: string, { unit, isTransient, state }: BegunUnit): boolean {
-  const words = step.split(/[\s=]+/).map((word) => basename(word).replace(/\.service$/, ""));
-  const name = serviceOf(unit).replace(/\.service$/, "");
-  if (!isTransient) return words.some((word) => [name, `${name}ctl`, name.split("@")[0]].includes(word));
-  const program = /path=(\S+)/.exec(state?.command ?? "")?.[1];
-  const marks = [program === undefined ? "--scope" : basename(program), ...(isTrigger(unit) ? [name] : [])];
-  return words.includes("systemd-run") && marks.some((mark) => words.includes(mark));
-}
-
 /** A task that is at work ends with the member (tasks.ts), or will show as exited later. */
 const isTask = ({ unit, state }: BegunUnit): boolean =>
   !isTrigger(unit) && state?.type === "oneshot" && !state.exited;
@@ -121,6 +112,8 @@ export interface DelegationWatch {
   calledByTask(call: readonly string[]): void;
   /** Ends the watch with a last look. Resolves with the reason for a refusal, once its units are stopped. */
   end(): Promise<string | null>;
+  /** Follows `end`. Throws unless systemd confirms that the units of a refused member have stopped. */
+  verifyEnded(): Promise<void>;
   /** It has found units and stops them, which may end the member. */
   isRefusing(): boolean;
 }
@@ -144,8 +137,8 @@ export interface Watched {
   warn(text: string): void;
 }
 
-/** Looks for the units of one start. Once the member `isRefused`, also for what those servers have started. */
-type Look = (isRefused?: boolean) => Promise<BegunUnit[]>;
+/** Looks for the units of one start. */
+type Look = () => Promise<BegunUnit[]>;
 
 function lookForSteps(
   { spec, runtimeDirectory }: Watched,
@@ -161,16 +154,24 @@ function lookForSteps(
   return async () => (await unitsMadeSince(before, beganAt)).filter(isOwn);
 }
 
-/** Whether the step may start a unit that its text does not spell out. */
-const computesUnit = (step: string): boolean =>
-  (STARTS.test(step) && /[$`{]|\bxargs\b/.test(step)) ||
-  /\b(systemctl( +-\S+)*|(service|invoke-rc\.d) +\S+) +[$`]/.test(step);
+const isNewWork = ({ runtimeDirectory }: Watched, { unit, isRestart, state }: BegunUnit): boolean =>
+  state !== undefined &&
+  !isRestart &&
+  (state.type !== "oneshot" || isPopulated([state.cgroup, ...scopesOf(runtimeDirectory, OF_TASK + unit)])) &&
+  !isMachinesOwn(unit, state);
 
-export const isOfSystem = (unit: string, state: UnitState): boolean =>
-  /^(systemd-(?!\w+spawn@)|dbus[-.]|polkit\.)/.test(unit) && !state.isSites;
-
-export const isMachinesOwn = (unit: string, state: UnitState): boolean =>
-  isOfSystem(unit, state) || startsAtBoot(state);
+/** The servers and triggers that have come with an order, although nothing shows that it leads to them. */
+function lookForUnforeseen(watched: Watched, aftermath: Aftermath, before: UnitRuns, beganAt: Millis): Look {
+  return async () => {
+    const units = (await aftermath.units()).filter((unit) => !aftermath.foresees(unit));
+    const services = units.filter((unit) => unit.endsWith(".service"));
+    const [armed, atWork] = await Promise.all([
+      unitsArmedBy(units.filter(isTrigger), beganAt, before),
+      unitsAtWork(services, before),
+    ]);
+    return [...armed, ...atWork.filter((each) => isNewWork(watched, each))];
+  };
+}
 
 /** As `systemctl.sh`, it lets a command restart a unit that the machine runs anyway. */
 function lookForCall(watched: Watched, call: readonly string[], before: UnitRuns, beganAt: Millis): Look {
@@ -187,28 +188,14 @@ function lookForCall(watched: Watched, call: readonly string[], before: UnitRuns
   const isOwn = ({ unit, isRestart, state }: BegunUnit): boolean =>
     state !== undefined && (isDisabled(state) || (!isRestart && isNew(unit, state)));
   // A task may pull a server in.
-  const isPulledIn = ({ unit, isRestart, state }: BegunUnit): boolean =>
-    state !== undefined &&
-    !isRestart &&
-    isStartedByCall(state) &&
-    (state.type !== "oneshot" ||
-      isPopulated([state.cgroup, ...scopesOf(watched.runtimeDirectory, OF_TASK + unit)])) &&
-    !isMachinesOwn(unit, state);
+  const isPulledIn = (each: BegunUnit): boolean => isNewWork(watched, each) && isStartedByCall(each.state!);
   let asked: readonly string[] | undefined;
   let needs: Needs | undefined;
-  let askedByOthers: (() => Promise<string[]>) | undefined;
-  let queued: readonly string[] = [];
-  let tasksEndedAt = Number.POSITIVE_INFINITY;
-  return async (isRefused) => {
+  return async () => {
     if (watched.spec.type === "resource") hadBooted ??= await hasBootedBy(beganAt);
     asked ??= await servicesAskedBy(call);
     needs ??= await needsOf(call, armedFrom);
-    if (isRefused)
-      needs = { ...(await needsOf(call, armedFrom, { readsServers: true })), steps: needs.steps };
     const steps = needs.steps.filter((step) => STARTS.test(step));
-    const isComputed = needs.steps.some(computesUnit);
-    if (isComputed)
-      askedByOthers ??= watchOtherCallers([...asked, ...needs.services], before, watched.spec.startTimeout);
     const [own, needed, named, armed] = await Promise.all([
       unitsAtWork(asked, before),
       unitsAtWork(needs.services, before),
@@ -217,35 +204,8 @@ function lookForCall(watched: Watched, call: readonly string[], before: UnitRuns
       unitsArmedBy(needs.triggers, armedFrom, before),
     ]);
     if (armed.length > 0) return armed;
-    const hasTask = [...own, ...needed].some(({ state }) => state?.type === "oneshot" && state.busy);
-    // systemd may not have the call yet.
-    if (hasTask || monotonicNow() < calledAt + NEWS_MS + LAUNCH_MS) tasksEndedAt = Number.POSITIVE_INFINITY;
-    else if (tasksEndedAt === Number.POSITIVE_INFINITY) {
-      // As after `systemctl start --no-block`.
-      queued = isComputed ? await startingServices() : [];
-      tasksEndedAt = monotonicNow();
-    }
-    const candidates = isComputed ? await unitsBegunSince(before) : [];
-    const ofOthers = (await askedByOthers?.()) ?? [];
-    const meanwhile = candidates.filter(
-      ({ unit, state }) =>
-        unit.endsWith(".service") &&
-        !ofOthers.includes(unit) &&
-        state !== undefined &&
-        (state.startedAt < tasksEndedAt || queued.includes(unit)),
-    );
-    const pulled = new Map([...needed, ...named, ...meanwhile].map((each) => [each.unit, each]));
+    const pulled = new Map([...needed, ...named].map((each) => [each.unit, each]));
     const servers = [...pulled.values()].filter((each) => !asked?.includes(each.unit) && isPulledIn(each));
-    // A socket that has come with the call would start its server again.
-    const triggers = servers.flatMap(({ state }) => state?.triggers ?? []);
-    const begun =
-      triggers.length === 0
-        ? []
-        : [...(await unitStates(triggers))].filter(([, state]) => state.startedAt > calledAt);
-    if (begun.length > 0)
-      await systemctl(["stop", "--", ...begun.map(([unit]) => unit)]).catch((error: unknown) =>
-        watched.warn(`a socket may start its refused server again: ${messageOf(error)}`),
-      );
     return [...own.filter(isOwn), ...servers];
   };
 }
@@ -325,12 +285,19 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
     looks.set(text, { look, until: monotonicNow() + startTimeout });
     news.abort();
   };
+  const { runtimeDirectory } = watched;
+  const aftermath = new Aftermath({ runtimeDirectory, before, lasts: startTimeout, over: over.signal });
+  const follow = (order: Order): void => {
+    aftermath.follow(order);
+    add("unforeseen", lookForUnforeseen(watched, aftermath, before, beganAt));
+  };
   const isForOwnServer = ownServerTest();
   const tag = tagOf(watched.runtimeDirectory, spec.name);
   const called = ({
     words: call,
     phase,
     ids,
+    pid,
     begunAt = bootNow(),
   }: Pick<Call, "words" | "phase"> & Partial<Call>): void => {
     const text = call.join(" ");
@@ -372,6 +339,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
       watched.asked(namesToStart(call));
       add(text, lookForCall(watched, call, before, beganAt));
     }
+    if (isOrder(call)) follow({ words: call, pid, begunAt });
   };
   const youth = spec.type === "unit" ? startTimeout : 0;
   const until = spec.type === "unit" && spelt.length === 0 ? startEnds : Number.POSITIVE_INFINITY;
@@ -395,6 +363,17 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
   }
   const ending = new AbortController();
   const refused: BegunUnit[] = [];
+  /** If this daemon ends meanwhile, the next one must not call the member stopped. */
+  function refuseAndRecord(units: readonly BegunUnit[]): Promise<string> {
+    const systemUnits = units.flatMap(({ unit }) => (before.has(unit) ? [] : unit));
+    try {
+      const refusal = `it has systemd run ${systemUnits.join(", ")}, where no guard ends it with the lease`;
+      if (systemUnits.length > 0) watched.leftWork.record(spec.name, { refusal, processes: [], systemUnits });
+    } catch (error) {
+      watched.warn(`the next daemon would not know of its work outside the guard: ${messageOf(error)}`);
+    }
+    return refuseUnits(units, STOP_MS, before);
+  }
   async function watch(): Promise<string | null> {
     for (let pause = FIRST_LOOK_MS; ; pause = Math.min(2 * pause, LOOK_MS)) {
       while ((isOnTrial || (looks.size + asked.size === 0 && !hasRestartPolicy)) && !ending.signal.aborted) {
@@ -415,7 +394,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
         const own = found.filter((each) => !isTask(each));
         refused.push(...own);
         // A unit that ran before the command is not Leasehold's to stop.
-        if (own.length > 0) return refuseUnits(own, STOP_MS, before);
+        if (own.length > 0) return refuseAndRecord(own);
         // A task can start a server at its end, however late that is.
         if (found.length > 0) entry.until = monotonicNow() + Math.max(startTimeout, NEWS_MS);
         if (monotonicNow() > entry.until && looks.get(text) === entry) looks.delete(text);
@@ -423,21 +402,29 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
       if (isLast || refusal !== null) return refusal;
     }
   }
-  const unswept = (error: unknown): never[] => {
-    watched.warn(`units that it has asked for may still run; see systemctl list-units: ${messageOf(error)}`);
-    return [];
-  };
   /** A refused member may have made further calls before its end, and a unit's stop may start its follower. */
   async function sweep(): Promise<void> {
     await refuseLaunched(asked, watched);
-    let left = refused;
-    for (let round = 0; round < STOP_ROUNDS; round++, left = []) {
-      const found = await Promise.all([...looks.values()].map(({ look }) => look(true).catch(unswept)));
-      left = [...left, ...found.flat()].filter((each) => mayLast(each) && !before.has(each.unit));
+    for (let round = 0; ; round++) {
+      const found = [
+        ...refused,
+        ...(await Promise.all([...looks.values()].map(({ look }) => look()))).flat(),
+      ];
+      const names = [...new Set([...found.map(({ unit }) => unit), ...(await aftermath.units())])];
+      const atWork = await unitsAtWork([...names, ...connectionsOf(names)], before);
+      const left = atWork.filter((each) => mayLast(each) && !before.has(each.unit));
       if (left.length === 0) return;
-      await refuseUnits(left, STOP_MS, before);
+      const units = left.map(({ unit }) => unit);
+      if (round === STOP_ROUNDS) throw new Error(`${units.join(", ")} does not stop, or begins again`);
+      await refuseAndRecord(left);
     }
   }
+  let isSwept = true;
+  const sweepOnce = async (): Promise<void> => {
+    isSwept = false;
+    await sweep();
+    isSwept = true;
+  };
   let verdict = watch().catch(() => null);
   void verdict.then((why) => (why === null ? over.abort() : watched.refused(why)));
   return {
@@ -460,8 +447,18 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
         const look = lookForCall(watched, call, before, beganAt);
         const isNew = ({ unit, state, isRestart }: BegunUnit): boolean =>
           !isRestart && !(state && isMachinesOwn(unit, state));
-        add(text, async (isRefused) => (await look(isRefused)).filter(isNew));
-      }
+        add(text, async () => (await look()).filter(isNew));
+      } else return;
+      follow({ words: call, begunAt: bootNow() - LAUNCH_MS });
+    },
+    async verifyEnded() {
+      if (isSwept) return;
+      await sweepOnce().catch((error) => {
+        throw new ResourceError(
+          `units that it has asked for may still run: ${messageOf(error)}`,
+          "found-active",
+        );
+      });
     },
     isRefusing: () => refused.length > 0,
     end() {
@@ -469,7 +466,10 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
       news.abort();
       verdict = verdict.then(async (why) => {
         // Its trial may have refused a resource.
-        if (why !== null || isOnTrial) await nextTurn().then(sweep).catch(unswept);
+        if (why !== null || isOnTrial)
+          await nextTurn()
+            .then(sweepOnce)
+            .catch(() => {}); // `verifyEnded` reports it
         over.abort();
         return why;
       });

@@ -3,18 +3,15 @@ import { writeFileSync } from "node:fs";
 import { basename } from "node:path";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { isPopulated, processesIn } from "../cgroup.ts";
-import { processOf } from "../resources/strays.ts";
 import { systemctl } from "../systemctl.ts";
 import { allScopes, attempt, hasDefaultSlack, membersIn, tagOf } from "../tags.ts";
 import { monotonicNow, sharedStates } from "../unit.ts";
 import { paragraphsOf, property } from "../unitstate.ts";
-import { loginFactOf } from "./launchers.ts";
+import { isOpenedByProgram, loginFactOf, mayBeOpenedFrom } from "./launchers.ts";
 
 /** A run that begins this long after its unit became known has its tag. */
 const TAGGED_MS: Millis = 10_000;
 const SHOWN = "SubState,PAMName,InactiveExitTimestampMonotonic,StateChangeTimestampMonotonic";
-/** A person's `sudo` stays in that person's session, and cron's sessions bear its name. */
-const OPENERS = /^(su|sudo|runuser)(-[li])?$/;
 
 interface AddedUnit {
   readonly cgroup: string;
@@ -25,8 +22,7 @@ interface AddedUnit {
 
 /** `shown` is what systemd says of the unit. */
 function mayHaveOpened({ cgroup, knownAt, taggedAt }: AddedUnit, shown: string, scope: string): boolean {
-  const opener = loginFactOf(scope, "SERVICE");
-  if (!OPENERS.test(opener) && opener !== property("PAMName", shown)) return false;
+  if (!isOpenedByProgram(scope) && loginFactOf(scope, "SERVICE") !== property("PAMName", shown)) return false;
   const timeOf = (event: string): Millis => Number(property(`${event}TimestampMonotonic`, shown)) / 1000;
   const [from, openedAt] = [timeOf("InactiveExit"), Number(loginFactOf(scope, "MONOTONIC")) / 1000];
   const endedAt = /^(start|running|reload)/.test(property("SubState", shown))
@@ -34,9 +30,7 @@ function mayHaveOpened({ cgroup, knownAt, taggedAt }: AddedUnit, shown: string, 
     : timeOf("StateChange");
   const until = Math.min(endedAt, knownAt + TAGGED_MS, ...taggedAt.filter((at) => at > from));
   if (from === 0 || openedAt < from || openedAt > until) return false;
-  const leader = Number(loginFactOf(scope, "LEADER"));
-  const parent = processesIn(scope).includes(leader) ? processOf(leader)?.parent : undefined;
-  return parent === undefined || parent === 1 || processesIn(cgroup).includes(parent);
+  return mayBeOpenedFrom(scope, (opener) => basename(opener) === basename(cgroup));
 }
 
 export class EarlySessions {

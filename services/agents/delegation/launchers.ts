@@ -39,6 +39,17 @@ export function loginFactOf(cgroup: string, fact: "SERVICE" | "LEADER" | "REMOTE
   return new RegExp(`^${fact}=(.*)`, "m").exec(textOf(`/run/systemd/sessions/${session}`))?.[1] ?? "";
 }
 
+/** A person's `sudo` stays in that person's session, and cron's sessions bear its name. */
+export const isOpenedByProgram = (scope: string): boolean =>
+  /^(su|sudo|runuser)(-[li])?$/.test(loginFactOf(scope, "SERVICE"));
+
+/** False if the session's opener is seen to be the child of a process in another cgroup. */
+export function mayBeOpenedFrom(scope: string, isMeant: (cgroup: string) => boolean): boolean {
+  const leader = Number(loginFactOf(scope, "LEADER"));
+  const parent = basename(cgroupOf(leader)) === basename(scope) ? processOf(leader)?.parent : undefined;
+  return parent === undefined || parent === 1 || isMeant(cgroupOf(parent));
+}
+
 export const ITSELF = "the program itself as a command or a unit";
 const TMUX: Launcher = {
   name: "tmux",

@@ -1,9 +1,11 @@
-/** Records the processes that a refused member has left in a launcher, also for the next daemon (G14). */
+/** Records the work that a refused member has left in a launcher or in systemd, also for the next daemon (G14). */
 
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { ResourceError } from "../../resources.ts";
 import { bootId } from "../storage/kernelfiles.ts";
+import { runs } from "../unit.ts";
+import { unitsAtWork } from "./begununits.ts";
 import { stillRuns } from "./launchers.ts";
 import { type OrderedWork, wantsUp } from "./supervised.ts";
 import { atWorkAmong, userUnitAt } from "./userunits.ts";
@@ -12,6 +14,7 @@ const SUFFIX = ".launched";
 
 export interface Work extends OrderedWork {
   readonly refusal: string;
+  readonly systemUnits?: readonly string[];
 }
 
 export class LeftWork {
@@ -38,6 +41,7 @@ export class LeftWork {
       processes: [...(earlier?.processes ?? []), ...more.processes],
       servers: [...(earlier?.servers ?? []), ...(more.servers ?? [])],
       units: [...(earlier?.units ?? []), ...(more.units ?? [])],
+      systemUnits: [...(earlier?.systemUnits ?? []), ...(more.systemUnits ?? [])],
     };
     this.#byMember.set(name, work);
     writeFileSync(join(this.#folder, name + SUFFIX), JSON.stringify({ boot: bootId(), ...work }), {
@@ -66,9 +70,12 @@ export class LeftWork {
         "found-active",
       );
     const units = [...(work.units ?? []), ...work.processes.flatMap(({ cgroup }) => userUnitAt(cgroup))];
-    const stops = (await atWorkAmong(units)).map(
-      ({ uid, unit }) => `systemctl --user -M ${uid}@ stop ${unit}`,
-    );
+    const stops = [
+      ...(await atWorkAmong(units)).map(({ uid, unit }) => `systemctl --user -M ${uid}@ stop ${unit}`),
+      ...(await unitsAtWork(work.systemUnits ?? [], new Map())).map(
+        ({ unit, state }) => `systemctl ${runs(state!) || state!.busy ? "stop" : "kill"} ${unit}`,
+      ),
+    ];
     if (stops.length > 0)
       throw new ResourceError(
         `${work.refusal}. End that work: ${[...new Set(stops)].join("; ")}`,

@@ -6,16 +6,20 @@
 import { existsSync } from "node:fs";
 import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
-import { messageOf } from "../../../errors.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { endRemains, isPopulated } from "../cgroup.ts";
 import { hasOwnGuard } from "../reserved.ts";
 import { hasSystemd, isShuttingDown, systemctl } from "../systemctl.ts";
-import { monotonicNow, type UnitState, unitStates } from "../unit.ts";
+import { monotonicNow, plainStates, runs, type UnitState, unitStates } from "../unit.ts";
 import { listProperty } from "../unitstate.ts";
-import { armedAmong, namesToStart, needsOf, servicesAskedBy } from "./askedunits.ts";
+import { Aftermath } from "./aftermath.ts";
+import { armedAmong, isOrder, makesUnit, namesToStart, needsOf, servicesAskedBy } from "./askedunits.ts";
 import {
+  asksFor,
+  connectionsOf,
   isDisabled,
+  isMachinesOwn,
+  isTrigger,
   STOP_ROUNDS,
   serviceOf,
   type UnitRuns,
@@ -24,7 +28,6 @@ import {
   unitsMadeSince,
 } from "./begununits.ts";
 import { type Call, watchCalls } from "./calls.ts";
-import { asksFor, isMachinesOwn } from "./command.ts";
 import { guestServerAskedBy } from "./guests.ts";
 import { LAUNCH_MS } from "./launchedwork.ts";
 import { launcherAskedBy, OF_USERS } from "./launchers.ts";
@@ -38,33 +41,46 @@ import {
   userUnitsOrdered,
 } from "./userunits.ts";
 
-const makesUnit = ([program = ""]: readonly string[]): boolean => program.endsWith("systemd-run");
-
 /** The start time of a process is this coarse. */
 const TICK_MS: Millis = 20;
 /** How long a shutdown waits for a unit's stop to begin. */
 const SHUTDOWN_MS: Millis = 5000;
 
-/** By the member: resolves when its requests so far are noted. */
-const noting = new Map<string, Promise<unknown>>();
-export const requestsNoted = (name: string) => noting.get(name);
+/** For how long after its start the calls of a monitor's unit count. It may run the work of others, as cron does. */
+const OF_MONITORS_MS: Millis = 60_000;
+
+/** By the member. Each resolves when one of its requests is noted, and throws if systemd does not answer. */
+const unnoted = new Map<string, Set<() => Promise<void>>>();
+
+export async function requestsNoted(name: string): Promise<void> {
+  for (const note of unnoted.get(name) ?? []) await note();
+}
 
 /** The units that a call has led to so far. It `isOpen` while a task is at work, which may yet leave or start more. */
 interface Found {
   readonly units: readonly string[];
   readonly isOpen: boolean;
+  /** Those of its new services, which may give further orders. */
+  readonly cgroups: readonly string[];
 }
 
 /** With what those pull in. `since` is by systemd's clock. */
-async function newUnitsOf(call: readonly string[], before: UnitRuns, since: Millis): Promise<Found> {
+async function newUnitsOf(
+  call: readonly string[],
+  aftermath: Aftermath,
+  before: UnitRuns,
+  since: Millis,
+): Promise<Found> {
   const made = (makesUnit(call) ? await unitsMadeSince(before, since) : [])
     .filter((each) => each.isTransient && asksFor(call.join(" "), each))
     .flatMap(({ unit }) => [unit, serviceOf(unit)]);
+  const come = await aftermath.units();
   const [asked, needs] = await Promise.all([
     servicesAskedBy(call),
-    needsOf(call, since, { readsServers: true }),
+    needsOf(["systemctl", "start", ...namesToStart(call), ...come], since, { readsServers: true }),
   ]);
-  const needed = needs.services.length === 0 ? [] : [...(await unitStates(needs.services))];
+  const names = [...new Set([...asked, ...needs.services, ...come.filter((unit) => !isTrigger(unit))])];
+  const needed = names.length === 0 ? [] : [...(await unitStates(names))];
   const servers = needed.flatMap(([unit, { type, busy, cgroup }]) =>
     type !== "oneshot" || (!busy && isPopulated(cgroup)) ? unit : [],
   );
@@ -78,20 +94,32 @@ async function newUnitsOf(call: readonly string[], before: UnitRuns, since: Mill
   );
   return {
     units: [...made, ...others],
-    isOpen: needed.some(([, { type, busy }]) => type === "oneshot" && busy),
+    isOpen: aftermath.isOpen || needed.some(([, { type, busy }]) => type === "oneshot" && busy),
+    cgroups: needed.flatMap(([unit, { cgroup }]) => (come.includes(unit) ? cgroup : [])),
   };
 }
 
+type Request = Pick<Call, "words" | "ids" | "begunAt"> & Partial<Pick<Call, "pid">>;
+
+const isRequest = (words: readonly string[]): boolean =>
+  isOrder(words) || launcherAskedBy(words.join(" ")) !== undefined || guestServerAskedBy(words) !== null;
+
 /** In the system's manager and in those of users. */
-async function lookAt({ words, ids, begunAt }: Call, before: UnitRuns, since: Millis) {
+async function lookAt(
+  { words, ids, begunAt }: Request,
+  aftermath: Aftermath,
+  before: UnitRuns,
+  since: Millis,
+) {
   const client = launcherAskedBy(words.join(" "))?.name ?? "";
   // The `--user` of a call of `systemd-run` may be its program's.
   const [ofSystem, ofUsers] = await Promise.all([
-    newUnitsOf(words, before, since),
+    newUnitsOf(words, aftermath, before, since),
     client in OF_USERS ? userUnitsOrdered(client, namesOrderedBy(words, ids[0]), begunAt - TICK_MS) : [],
   ]);
   return {
     units: [...ofSystem.units, ...ofUsers.map(nameOfUserUnit)],
+    cgroups: ofSystem.cgroups,
     hasArrived:
       ofSystem.units.length > 0 ||
       ofUsers.some(({ isAtWork }) => isAtWork) ||
@@ -100,44 +128,80 @@ async function lookAt({ words, ids, begunAt }: Call, before: UnitRuns, since: Mi
   };
 }
 
-/** `seen` gets each request, with the units that it starts. One may come after the start has ended. */
+/**
+ * `seen` gets each request, with the units that it starts. One may come after the start has ended. Returns a function
+ * that takes the units which the member's text starts, because the watcher may miss a call.
+ */
 export function watchRequests(
-  caller: Pick<Trial, "name" | "cgroup" | "warn"> & { readonly tag: number },
+  caller: Pick<Trial, "name" | "cgroup" | "runtimeDirectory"> & { readonly tag: number },
   lasts: Millis,
   ofOthers: readonly string[],
   over: AbortSignal,
   seen: (units: readonly string[]) => void,
-): void {
+): (spelt: readonly string[]) => void {
+  const { name, runtimeDirectory } = caller;
   const before = new Map([...unitRuns()].filter(([unit]) => !ofOthers.includes(unit)));
-  const [since, until] = [monotonicNow(), bootNow() + lasts];
-  async function note(call: Call): Promise<void> {
+  const [since, beganAt] = [monotonicNow(), bootNow()];
+  const until = beganAt + lasts;
+  const ofUnits = Number.isFinite(lasts) ? lasts : OF_MONITORS_MS;
+  const aftermath = new Aftermath({ runtimeDirectory, before, lasts: ofUnits, over });
+  const watched = new Set<string>();
+  const notes = unnoted.get(name) ?? new Set();
+  unnoted.set(name, notes);
+
+  function watch(cgroup: string, tag: number, end: Millis): void {
+    if (over.aborted || watched.has(cgroup)) return;
+    watched.add(cgroup);
+    const listener = (call: Call): void => {
+      if (isRequest(call.words) && bootNow() <= end) keepNoting(() => follow(call), call);
+    };
+    void watchCalls(cgroup, { tag, youth: 0, until: end, listener }, over);
+  }
+  async function follow(call: Request): Promise<void> {
     if (!hasSystemd()) return seen([]);
     for (let goesOn = true; goesOn; ) {
       await wait(LAUNCH_MS);
       // A slow login may keep the client from giving its order.
       const isCalling = existsSync(`/proc/${call.pid}`);
-      const { units, hasArrived, isOpen } = await lookAt(call, before, since);
+      const { units, cgroups, hasArrived, isOpen } = await lookAt(call, aftermath, before, since);
       seen(units);
+      for (const cgroup of cgroups) watch(cgroup, 0, Math.min(until, bootNow() + ofUnits));
       goesOn = (isOpen || (isCalling && !hasArrived)) && !over.aborted && bootNow() < until;
     }
   }
-  const listener = (call: Call): void => {
-    const { words } = call;
-    const isRequest =
-      namesToStart(words).length > 0 ||
-      makesUnit(words) ||
-      launcherAskedBy(words.join(" ")) ||
-      guestServerAskedBy(words);
-    if (!isRequest || bootNow() > until) return;
-    const noted = note(call).catch((error) =>
-      caller.warn(`what it has asked of ${words[0]} was not noted: ${messageOf(error)}`),
+  /** What fails is tried again, and once more by each stop. */
+  function keepNoting(attempt: () => Promise<void>, call?: Request): void {
+    if (call !== undefined && hasSystemd() && isOrder(call.words)) aftermath.follow(call);
+    const first = async (): Promise<void> => {
+      while (
+        !(await attempt().then(
+          () => notes.delete(note),
+          () => over.aborted,
+        ))
+      )
+        await wait(LAUNCH_MS);
+    };
+    const note = async (): Promise<void> => {
+      await tried;
+      if (notes.has(note)) await attempt().then(() => notes.delete(note));
+    };
+    notes.add(note);
+    const tried = first();
+  }
+  async function followSpelt(spelt: readonly string[]): Promise<void> {
+    const begun = [...(await plainStates(spelt))].filter(
+      ([unit, state]) => runs(state) && state.startedAt >= since && !aftermath.foresees(unit),
     );
-    noting.set(
-      caller.name,
-      Promise.resolve(noting.get(caller.name)).then(() => noted),
-    );
+    if (begun.length === 0) return;
+    const begunAt = beganAt + Math.min(...begun.map(([, { startedAt }]) => startedAt)) - since;
+    const call = { words: ["systemctl", "start", ...begun.map(([unit]) => unit)], ids: [], begunAt };
+    aftermath.follow(call);
+    await follow(call);
+  }
+  watch(caller.cgroup, caller.tag, until);
+  return (spelt) => {
+    if (spelt.length > 0 && hasSystemd()) keepNoting(() => followSpelt(spelt));
   };
-  if (!over.aborted) void watchCalls(caller.cgroup, { tag: caller.tag, youth: 0, until, listener }, over);
 }
 
 /** The active services and triggers that need or start a unit. */
@@ -157,7 +221,8 @@ export async function stopLeftUnits(asked: readonly string[], timeout: Millis): 
   const stopped = new Set(ofUsers.map(nameOfUserUnit));
   for (let round = 0, count = -1; round < STOP_ROUNDS && count < stopped.size; round++) {
     count = stopped.size;
-    for (const unit of await stopSystemUnits(ofSystem, timeout)) stopped.add(unit);
+    for (const unit of await stopSystemUnits([...ofSystem, ...connectionsOf([...stopped])], timeout))
+      stopped.add(unit);
   }
   return [...stopped];
 }

@@ -17,6 +17,7 @@ import { scopesOf, tagOf } from "../tags.ts";
 import { monotonicNow } from "../unit.ts";
 import { needsOf, servicesAskedBy, unitsStartedBy } from "./askedunits.ts";
 import {
+  asksFor,
   type BegunUnit,
   isTrigger,
   refuseUnits,
@@ -25,7 +26,6 @@ import {
   unitsBegunSince,
 } from "./begununits.ts";
 import { type Call, UNWATCHED, watchCalls } from "./calls.ts";
-import { asksFor } from "./command.ts";
 import {
   allProcesses,
   begunSince,

@@ -2,7 +2,7 @@
 import { hasOwnGuard } from "../reserved.ts";
 import { plainStates, type UnitState } from "../unit.ts";
 import { unitsStartedBy } from "./askedunits.ts";
-import { isOfSystem } from "./command.ts";
+import { isOfSystem } from "./begununits.ts";
 import { launcherAskedBy } from "./launchers.ts";
 import { ONLY_NAMES, usesOf } from "./programs.ts";
 import { shellStepsIn } from "./texts.ts";

@@ -242,6 +242,7 @@ export class ServiceStops {
     const record = this.#places.files(name).containers;
     const containers = (await this.#services.get(name)?.containers?.end()) ?? recallContainers(record);
     await endContainers(record, containers, graceUntil, (text) => this.#options.onTrouble(name, text));
+    await this.#services.get(name)?.delegation?.verifyEnded();
     await this.#places.leftWork.verifyEnded(name);
     await this.#services.get(name)?.guard.end();
     this.#services.delete(name);

@@ -7,6 +7,7 @@ import { messageOf } from "../../../errors.ts";
 import { isStorage, mountedNameOf } from "../../disknames.ts";
 import type { ResourceSpec } from "../../port.ts";
 import { causeOf, isLasting, ResourceError, wrongHere } from "../../resources.ts";
+import { unitsStartedBy } from "../delegation/askedunits.ts";
 import { bootUnitsOfStart, tryBootUnits } from "../delegation/boottrial.ts";
 import type { Monitors } from "../delegation/command.ts";
 import { watchEnabling } from "../delegation/enabledunits.ts";
@@ -68,7 +69,14 @@ function noteRequest({ records }: StepDeps, name: string, units: readonly string
 export function watchMonitors(deps: StepDeps, spec: ResourceSpec, { cgroup, over }: Monitors): void {
   if (isStorage(spec)) return;
   const { name } = spec;
-  const caller = { name, cgroup, tag: 0, warn: (text: string) => deps.onTrouble(name, text) };
+  const { runtimeDirectory } = deps;
+  const caller = {
+    name,
+    runtimeDirectory,
+    cgroup,
+    tag: 0,
+    warn: (text: string) => deps.onTrouble(name, text),
+  };
   const lasts = Number.POSITIVE_INFINITY;
   const called = (line: string) => noteStartedUnits(deps.runtimeDirectory, name, [line]);
   void watchEnabling({ ...caller, called, cgroups: [cgroup], lasts, repeatsCalls: true }, over);
@@ -123,13 +131,14 @@ export async function startResource(
     warn: (text: string) => deps.onTrouble(name, text),
   };
   let mayHaveUnit = false;
-  if (!spec.reliesOnGuard)
-    watchRequests(trial, 2 * timeout, unitsOfOthers(deps, name), cancel, (units) => {
-      mayHaveUnit = true;
-      // An agent of storage may bring up a daemon that serves the whole machine.
-      if (!isStorage(spec)) askedUnits = [...new Set([...askedUnits, ...units])];
-      noteRequest(deps, name, askedUnits);
-    });
+  const noteSpelt = spec.reliesOnGuard
+    ? null
+    : watchRequests(trial, 2 * timeout, unitsOfOthers(deps, name), cancel, (units) => {
+        mayHaveUnit = true;
+        // An agent of storage may bring up a daemon that serves the whole machine.
+        if (!isStorage(spec)) askedUnits = [...new Set([...askedUnits, ...units])];
+        noteRequest(deps, name, askedUnits);
+      });
   const judgedStart = async (): Promise<void> => {
     const { units, processes, launcher } = await suspectsOfStart(trial);
     if (spec.reliesOnGuard) {
@@ -144,11 +153,9 @@ export async function startResource(
     if (mayWrapUnits(spec)) {
       await tryBootUnits(trial, await bootUnitsOfStart(trial, judgedStart));
       // Without an answer of systemd, the calls themselves remain.
-      noteStartedUnits(
-        deps.runtimeDirectory,
-        name,
-        await callsOfStart([[programOf(spec), "start"]]).catch(() => []),
-      );
+      const calls = await callsOfStart([[programOf(spec), "start"]]).catch(() => []);
+      noteStartedUnits(deps.runtimeDirectory, name, calls);
+      noteSpelt?.(unitsStartedBy(calls));
     } else await judgedStart();
   } catch (error) {
     if (deps.records.get(name) !== undefined && isLasting(causeOf(error))) record("refused");
