@@ -17,6 +17,8 @@ export interface OutletState {
   readonly status: "off" | "on";
   /** The outlet's name on the device, in lower case, if it shows one. */
   readonly label?: string;
+  /** The number that the device has for an outlet which the document names otherwise. */
+  readonly plug?: string;
 }
 /** `gaveWay`: a shot took the device, or it was not asked, so the failure says nothing about it. */
 export type Inspection =
@@ -33,8 +35,13 @@ export type Inspection =
 
 /** A device that also tells an operator what is wrong with it. No text holds a secret. */
 export interface InspectableDevice extends FenceDevice {
-  /** The same device, which neither switches off nor vouches for an outlet that it names after one of `nodes` (R8). */
-  sparing(nodes: readonly string[]): FenceDevice;
+  /**
+   * The same device, which neither switches off nor vouches for an outlet that it names after one of `nodes` (R8), or
+   * that has another plug than in its test (F10).
+   */
+  sparing(nodes: readonly string[], testedPlug?: (outlet: string) => string | undefined): FenceDevice;
+  /** By the newest answer. */
+  plugOf(outlet: string): string | undefined;
   /** Like `status`, but ends as soon as a command or a status needs the device. A glance skips `settle`. */
   inspect(outlet: string, timeout: Millis, isGlance?: boolean): Promise<Inspection>;
   /** Why the newest commands and queries have failed; null if the last one succeeded. */

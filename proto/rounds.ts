@@ -1,4 +1,5 @@
 /** Rounds of probes, and the disks that they find: wire <-> core types. An empty list takes no bytes. */
+import { identityIn } from "../consensus/ledger/knowndisks.ts";
 import { groupName, type KnownDisk } from "../consensus/ledger/types.ts";
 import { name } from "./wire.ts";
 
@@ -7,7 +8,7 @@ type Listed = readonly { readonly group: string; readonly id: string }[];
 const copied = (rounds: Listed) =>
   rounds.map(({ group, id }) => ({ group: groupName(name(group, "a group's name")), id }));
 
-const copiedDisk = ({ name, fileSystem, medium }: KnownDisk) => ({ name, fileSystem, medium });
+const copiedDisk = (disk: KnownDisk) => ({ name: disk.name, ...identityIn(disk) });
 
 export const copyKnownDisks = (disks: readonly KnownDisk[] = []) =>
   disks.length > 0 ? { disks: disks.map(copiedDisk) } : {};

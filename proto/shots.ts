@@ -79,6 +79,7 @@ function copyTest(test: TestTerms | null | undefined) {
     ...(test.patience && { patience: duration(test.patience, "the timeout of a trial") }),
     ...(test.readers?.length && { readers: [...test.readers] }),
     ...(test.digest && { digest: test.digest }),
+    ...(test.plug && { plug: test.plug }),
   };
   return { test: { outlets: test.outlets, settle, reach, hadFailed: test.hadFailed, ...optional } };
 }

@@ -1,19 +1,24 @@
 /** What the document tells of a resource's disk. Pure. */
 import { footprintOf } from "../consensus/ledger/footprints.ts";
+import { isAnother } from "../consensus/ledger/knowndisks.ts";
 import type { Resource } from "../consensus/ledger/resources.ts";
 import type { DiskIdentity, KnownDisk } from "../consensus/ledger/types.ts";
 
 export { diskNameOf, isBind, mountedNameOf, mountOf, mountsDisk } from "../consensus/ledger/disks.ts";
-export { isAnother, isIdentical, isWorldwide } from "../consensus/ledger/knowndisks.ts";
+export { isAnother, isIdentical, isWorldwide, isWrongFor } from "../consensus/ledger/knowndisks.ts";
 export { ANYWHERE } from "../consensus/ledger/ties.ts";
 export { type GroupName, groupName } from "../consensus/ledger/types.ts";
 export type { DiskIdentity, KnownDisk };
 
 export const isStorage = (resource: Resource): boolean => footprintOf(resource) === "storage";
 
-export const describeDisk = ({ fileSystem, medium }: DiskIdentity): string =>
-  (fileSystem || "a disk without a file system") + (medium && ` on ${medium}`);
+export const describeDisk = ({ fileSystem, medium, parts = [] }: DiskIdentity): string => {
+  const media = [medium, ...parts].filter(Boolean).join(" and ");
+  return (fileSystem || "a disk without a file system") + (media && ` on ${media}`);
+};
 
 export const describeOtherDisk = (member: string, name: string, found: DiskIdentity, known: DiskIdentity) =>
-  `${name} is another disk here; name the disk by UUID= or /dev/disk/by-id. If you have formatted or replaced it, ` +
+  (isAnother(found, known)
+    ? `${name} is another disk here; name the disk by UUID= or /dev/disk/by-id. If you have formatted or replaced it, `
+    : `${name} has another device here, perhaps a snapshot; attach the original. If you have replaced it, `) +
   `run on that machine: leasehold forget ${member} (it is ${describeDisk(found)}, and was ${describeDisk(known)})`;

@@ -1,5 +1,5 @@
 /** A holder starts a resource only after every live node has probed since the holder decided to (X9). Pure. */
-import { isAnother, isIdentical, knownDiskOf } from "../consensus/ledger/knowndisks.ts";
+import { isIdentical, isWrongFor, knownDiskOf } from "../consensus/ledger/knowndisks.ts";
 import { ROUNDS_FROM } from "../consensus/ledger/levels.ts";
 import { type Answer, answerOf } from "../consensus/ledger/rounds.ts";
 import type { MemberSpec, ResourceMember } from "../consensus/ledger/spec.ts";
@@ -87,7 +87,7 @@ function answersTo(round: Round, { view, session }: Basis): Answer["type"][] {
   const own = openRecord(view, session);
   if (started.size === 0) answers.push(own === null ? "awaited" : answerOf(own, asked, true).type);
   const lease = view.leases.get(asked.group)?.of;
-  const isWrong = (found: FoundDisk) => isAnother(knownDiskOf(lease, found.name) ?? found, found);
+  const isWrong = (found: FoundDisk) => isWrongFor(knownDiskOf(lease, found.name) ?? found, found);
   // The finding must be of this round, because an operator may have mended the name.
   if (
     started.size === 0 &&

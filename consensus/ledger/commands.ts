@@ -29,6 +29,8 @@ export interface DiskIdentity {
   readonly fileSystem: string;
   /** Such as "wwid naa.6001, partition 2". Empty if nothing names it. */
   readonly medium: string;
+  /** The media that have an id: of all devices of a Btrfs, or of an external log. Sorted, and never empty. */
+  readonly parts?: readonly string[];
 }
 export interface KnownDisk extends DiskIdentity {
   /** As the document has it. */

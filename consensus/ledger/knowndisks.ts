@@ -12,6 +12,20 @@ export const isWorldwide = (medium: string): boolean => medium !== "" && !medium
 export const isAnother = (a: DiskIdentity, b: DiskIdentity): boolean =>
   a.fileSystem !== b.fileSystem || (a.medium !== b.medium && [a.medium, b.medium].every(isWorldwide));
 
+/** One part is missing and another has come, as when a snapshot stands in for it. Either alone is no copy. */
+export const hasOtherPart = ({ parts: a = [] }: DiskIdentity, { parts: b = [] }: DiskIdentity): boolean =>
+  a.some((each) => !b.includes(each)) && b.some((each) => !a.includes(each));
+
+/** A group that has had one must not mount the other. */
+export const isWrongFor = (a: DiskIdentity, b: DiskIdentity): boolean =>
+  isAnother(a, b) || hasOtherPart(a, b);
+
+export const identityIn = ({ fileSystem, medium, parts = [] }: DiskIdentity) => ({
+  fileSystem,
+  medium,
+  ...(parts.length > 0 && { parts: [...parts] }),
+});
+
 /** One node may see a disk without its id. A copy of an image has another path. */
 export const mayBeSame = (a: DiskIdentity, b: DiskIdentity): boolean =>
   !isAnother(a, b) && (a.medium === b.medium || ![a, b].every(({ medium }) => medium.startsWith("file ")));
@@ -28,7 +42,7 @@ export const mayChoose = ({ state, holder }: Lease, node: NodeId): boolean =>
 
 /** Follows a Ready. */
 export function recordDisks(ledger: Ledger, node: NodeId, found: readonly FoundDisk[]): void {
-  for (const { group, name, fileSystem, medium, chosen } of found) {
+  for (const { group, name, chosen, ...disk } of found) {
     const lease = ledger.leases.get(group);
     if (!chosen || lease === undefined || !mayChoose(lease, node)) continue;
     const names = (groupSpecOf(ledger, group)?.members ?? []).flatMap((member) =>
@@ -36,7 +50,10 @@ export function recordDisks(ledger: Ledger, node: NodeId, found: readonly FoundD
         ? [diskOf(member), member.subject, member.parameters.device, member.args[0]]
         : [],
     );
-    const disks = [...(lease.disks ?? []).filter((each) => each.name !== name), { name, fileSystem, medium }];
+    const disks = [
+      ...(lease.disks ?? []).filter((each) => each.name !== name),
+      { name, ...identityIn(disk) },
+    ];
     // A dropped disk may still be mounted, and other groups compare theirs with it (X8).
     const dropped = lease.state === "vacant" ? [] : lease.mayAnswer.filter(isDisk).map(nameOfDisk);
     const kept = disks.filter((each) => names.includes(each.name) || dropped.includes(each.name));

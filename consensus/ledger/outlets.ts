@@ -60,6 +60,8 @@ export interface TestTerms {
   readonly digest?: string;
   /** The nodes that have read it as off. A name or an agent may lead any other to another device. */
   readonly readers?: readonly string[];
+  /** The number of the plug that the outlet's name has meant. A name can pass to another. */
+  readonly plug?: string;
 }
 
 export type OutletCommand = { readonly type: "outlet" } & OutletRecord;

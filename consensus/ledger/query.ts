@@ -171,7 +171,10 @@ export const sameUnfit = (a: readonly Unfit[], b: readonly Unfit[]): boolean =>
 export const roundsText = ({ asked = [], answered = [], disks = [] }: ProbeRounds): string =>
   [asked, answered].map((rounds) => rounds.map(({ group, id }) => `${group} ${id}`).join()).join(";") +
   disks
-    .map(({ group, name, fileSystem, medium, chosen }) => `;${[group, name, fileSystem, medium, chosen]}`)
+    .map(
+      ({ group, name, fileSystem, medium, chosen, parts = [] }) =>
+        `;${[group, name, fileSystem, medium, chosen, ...parts]}`,
+    )
     .join("");
 
 export const sameRounds = (a: ProbeRounds, b: ProbeRounds): boolean =>

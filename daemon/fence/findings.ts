@@ -29,6 +29,7 @@ import type { ClusterDocument, Command, FenceAttempt, Ledger, Outlet } from "../
 import type { StrayFinding } from "../../fencing/bystanders.ts";
 import { describeAgent } from "../../fencing/devices/agent/known.ts";
 import { digestOfAgent, nameOfAgent, untrustedAgentOf } from "../../fencing/devices/agent.ts";
+import { openDevice } from "../../fencing/devices/open.ts";
 import { describeSuppliesApart, keysBeside, suppliesBeside } from "../../fencing/devices/supplies.ts";
 
 export interface FindingsDeps {
@@ -155,8 +156,10 @@ export class Findings {
     const { document } = this.#deps;
     const termsOf = (spec: FenceDeviceSpec, outlet: Outlet) => {
       const alternatives = keysBeside(asked, node, outlet);
+      const plug = spec.type === "wti" ? openDevice(spec).plugOf(outlet.outlet) : undefined;
       return {
         ...trialsOf(spec),
+        ...(plug && { plug }),
         ...(alternatives.length > 0 && { alternatives }),
         ...(readers.length > 0 && { readers }),
       };
@@ -204,6 +207,11 @@ export class Findings {
     for (const read of attempts)
       if (read.status === "on" || (read.status === "off" && wasUp))
         this.#add(recordOf(asked, node, lastShotBy(read), read.status === "on" ? "failed" : "obeyed"));
+  }
+
+  testedPlug(node: NodeId, outlet: Outlet): string | undefined {
+    const document = this.#deps.document();
+    return testOf(this.#all(), document, recordOf(document, node, outlet, "on"))?.plug;
   }
 
   describe(node: NodeId, outlet: Outlet, doubt: Doubt): string {

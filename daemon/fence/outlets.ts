@@ -8,6 +8,7 @@ import type { Outlet } from "../../consensus/ledger/types.ts";
 import { heardOf, newestOf } from "../../consensus/sessions/liveness.ts";
 import { messageOf } from "../../errors.ts";
 import { QUICK_OUTAGES } from "../../fencing/devices/agent/outages.ts";
+import { whyMisnamed } from "../../fencing/devices/driver.ts";
 import { openDeviceOf } from "../../fencing/devices/open.ts";
 import type { DeviceFacts } from "../../fencing/failoverreadiness.ts";
 import type { Inspection } from "../../fencing/port.ts";
@@ -112,6 +113,8 @@ export async function inspectOutlet(
   if (read.status === null && !read.mayBeOff) return read;
   if (read.status !== null && namesOf(parts).some((name) => name !== node && name === read.label))
     return failed(`the device calls this outlet ${read.label}; correct the power of ${node}, or that name`);
+  const misnamed = read.status && whyMisnamed(read, [], parts.fencing.findings.testedPlug(node, outlet));
+  if (misnamed) return failed(misnamed);
   answer(read.status ?? "off", before !== false && before === running());
   const { findings } = parts.fencing;
   const isOn = async (): Promise<boolean> => (await inspectHere(parts, outlet)).status === "on";

@@ -1,8 +1,10 @@
 /** Judges whether a member's name means the group's disk on this node (X10). Pure. */
 import type { NodeId } from "../../consensus/core/types.ts";
 import {
-  isAnother,
+  hasOtherPart,
+  identityIn,
   isIdentical,
+  isWrongFor,
   knownDiskOf,
   mayBeSame,
   mayChoose,
@@ -42,9 +44,7 @@ export function expectedOf(ledger: Ledger, self: NodeId, group: GroupName, name:
   const elsewhere = (ledger.document?.nodes ?? []).flatMap(({ name: node }) => {
     const ready = node === self ? null : currentSession(ledger, node)?.ready;
     const found = ready?.disks?.find((each) => each.group === group && each.name === name);
-    return found === undefined || ready?.leaving
-      ? []
-      : { node, fileSystem: found.fileSystem, medium: found.medium };
+    return found === undefined || ready?.leaving ? [] : { node, ...identityIn(found) };
   });
   const isDue = lease?.state === "held" && lease.holder?.node === self && lease.report?.state === "running";
   return { elsewhere, ...(isDue && { isDue }) };
@@ -93,11 +93,15 @@ export function judgeDisk(
   choice: KnownDisk | null,
 ): DiskVerdict {
   const name = mountedNameOf(spec);
-  const { found, isMounted, use, doubt, hangs, isUnrelated, activeLayer, ambiguity } = survey;
+  const { found, isMounted, use, doubt, hangs, isUnrelated, activeLayer, ambiguity, parts } = survey;
   const { known } = around;
   const isOpen = around.mayChoose || around.isStarting;
-  const keepsChoice =
-    choice?.name === name && isOpen && !isIdentical(known, choice) && isIdentical(found ?? choice, choice);
+  const isChosen = (disk: DiskIdentity | undefined): boolean =>
+    !!choice && !!disk && isIdentical(disk, choice) && !hasOtherPart(disk, choice);
+  const keepsChoice = choice?.name === name && isOpen && !isChosen(known) && isChosen(found ?? choice);
+  // As after `btrfs replace`.
+  const hasChanged = known && parts && around.isHolder && parts.join() !== known.parts?.join();
+  const changed = hasChanged && { name, ...identityIn({ ...known, parts }), chosen: true as const };
   const other = found && whyAnother(spec.name, name, found, around);
   const report =
     keepsChoice && around.mayChoose
@@ -127,7 +131,7 @@ export function judgeDisk(
   // An offer of a start outlasts the stop of the member that has brought the disk up, until the group runs again.
   const isSettled = found !== undefined || !isOpen;
   const offer = other && !isMounted ? { name, ...found } : isSettled ? null : undefined;
-  return { finding: findings.find(Boolean) || null, report: report || null, offer, keepsChoice };
+  return { finding: findings.find(Boolean) || null, report: report || changed || null, offer, keepsChoice };
 }
 
 function whyAnother(
@@ -138,10 +142,10 @@ function whyAnother(
 ): ProbeFinding | null {
   const { known, elsewhere } = around;
   if (known !== undefined)
-    return isAnother(known, found)
+    return isWrongFor(known, found)
       ? { type: "unfit", why: describeOtherDisk(member, name, found, known) }
       : null;
-  const there = elsewhere.find((each) => isAnother(each, found));
+  const there = elsewhere.find((each) => isWrongFor(each, found));
   if (there === undefined) return null;
   // Nothing tells which of the two is meant.
   const why =

@@ -1,7 +1,7 @@
 /** What all devices share: one request at a time, a deadline that includes the wait, and no exceptions. */
 import type { Millis } from "../../consensus/core/types.ts";
 import { messageOf } from "../../errors.ts";
-import type { FenceDevice, InspectableDevice, OutletState } from "../port.ts";
+import type { InspectableDevice, OutletState } from "../port.ts";
 
 export interface Deadline {
   /** Aborted when the request must end. */
@@ -10,19 +10,35 @@ export interface Deadline {
   left(): Millis;
 }
 
+type Names = Omit<OutletState, "status">;
+
 /** The protocol of one type of device. Each call is a new session. An error says why, without secrets. */
 export interface Driver {
   /** What to check if the device stays silent. */
   readonly advice?: string;
-  switch(outlet: string, action: "off" | "on", deadline: Deadline, spared: readonly string[]): Promise<void>;
+  switch(
+    outlet: string,
+    action: "off" | "on",
+    deadline: Deadline,
+    check: (names: Names) => void,
+  ): Promise<void>;
   /** A glance does not wait for `settle`, so its "off" is no proof. */
   read(outlet: string, deadline: Deadline, isGlance?: boolean): Promise<OutletState>;
 }
 
-/** Throws if the device's name for an outlet is that of a node which must be spared. */
-export function checkLabel(label: string | undefined, spared: readonly string[]): void {
+/** Why the outlet may be another machine's, or null. Pure. */
+export function whyMisnamed(
+  { label, plug }: Names,
+  spared: readonly string[],
+  tested?: string,
+): string | null {
   if (label !== undefined && spared.includes(label))
-    throw new Error(`the device calls this outlet ${label}; correct the node's power, or that name`);
+    return `the device calls this outlet ${label}; correct the node's power, or that name`;
+  if (plug === undefined || plug === (tested ?? plug)) return null;
+  return (
+    `its name has passed from plug ${tested}, which was tested, to plug ${plug}; ` +
+    "give the name back, or write the number of the right plug as the outlet"
+  );
 }
 
 /** An answer that counts as "off" only after a command. */
@@ -38,10 +54,12 @@ export function deviceOf(name: string, driver: Driver): InspectableDevice {
   let refusal: { readonly text: string; readonly at: Millis } | null = null;
   const inspections = new Set<AbortController>();
   const distrusted = new Set<string>();
+  const plugs = new Map<string, string | undefined>();
 
   async function read(outlet: string, deadline: Deadline, isGlance = false): Promise<OutletState> {
     const state = await driver.read(outlet, deadline, isGlance);
     if (state.status === "on") distrusted.delete(outlet);
+    plugs.set(outlet, state.plug);
     return state;
   }
 
@@ -102,24 +120,34 @@ export function deviceOf(name: string, driver: Driver): InspectableDevice {
     }
   }
 
-  const sparing = (nodes: readonly string[]): FenceDevice => ({
-    name,
-    async command(outlet, action, timeout) {
-      trouble = null;
-      return (await urgent(timeout, (deadline) => driver.switch(outlet, action, deadline, nodes))) !== null;
-    },
-    status: (outlet, timeout) =>
-      urgent(timeout, async (deadline) => {
-        const { status, label } = await read(outlet, deadline);
-        checkLabel(label, nodes);
-        if (distrusted.has(outlet)) throw new Error("the outlet also read as off while its node ran");
-        return status;
-      }),
-  });
+  const sparing: InspectableDevice["sparing"] = (nodes, testedPlug) => {
+    const checkOf = (outlet: string) => (names: Names) => {
+      const why = whyMisnamed(names, nodes, testedPlug?.(outlet));
+      if (why !== null) throw new Error(why);
+    };
+    return {
+      name,
+      async command(outlet, action, timeout) {
+        trouble = null;
+        return (
+          (await urgent(timeout, (deadline) => driver.switch(outlet, action, deadline, checkOf(outlet)))) !==
+          null
+        );
+      },
+      status: (outlet, timeout) =>
+        urgent(timeout, async (deadline) => {
+          const state = await read(outlet, deadline);
+          checkOf(outlet)(state);
+          if (distrusted.has(outlet)) throw new Error("the outlet also read as off while its node ran");
+          return state.status;
+        }),
+    };
+  };
 
   return {
     ...sparing([]),
     sparing,
+    plugOf: (outlet) => plugs.get(outlet),
     trouble: () => trouble,
     distrust: (outlet) => void distrusted.add(outlet),
     async inspect(outlet, timeout, isGlance) {

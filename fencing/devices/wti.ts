@@ -3,9 +3,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
 import { messageOf } from "../../errors.ts";
 import { objectionsToAddress } from "./agent/parameters.ts";
-import { checkLabel, type Deadline, type Driver } from "./driver.ts";
+import type { Deadline, Driver } from "./driver.ts";
 import { readSecret } from "./secret.ts";
-import { type Plug, plugFor, plugsOf } from "./wti/plugs.ts";
+import { namesOf, type Plug, plugFor, plugsOf } from "./wti/plugs.ts";
 import { Telnet } from "./wti/telnet.ts";
 
 const TELNET_PORT = 23;
@@ -22,11 +22,12 @@ const PAGES_MAX = 8;
 
 export function wtiDriver(spec: RemoteDeviceSpec): Driver {
   return {
-    switch: (outlet, action, deadline, spared) =>
+    switch: (outlet, action, deadline, check) =>
       inSession(spec, deadline, async (telnet) => {
         // By number, so that exactly the plug is switched whose status is read.
-        const { id, name } = plugFor(await list(telnet), outlet);
-        if (action === "off") checkLabel(name, spared);
+        const plug = plugFor(await list(telnet), outlet);
+        const { id } = plug;
+        if (action === "off") check(namesOf(plug, outlet));
         telnet.send(`/${action} ${id},y`);
         let answer = await telnet.expect(PROMPT, CONFIRM);
         if (CONFIRM.test(answer)) {
@@ -38,8 +39,9 @@ export function wtiDriver(spec: RemoteDeviceSpec): Driver {
       }),
     read: (outlet, deadline) =>
       inSession(spec, deadline, async (telnet) => {
-        const { status, name: label } = plugFor(await list(telnet), outlet);
-        if (status === "off" || status === "on") return { status, label };
+        const plug = plugFor(await list(telnet), outlet);
+        const { status } = plug;
+        if (status === "off" || status === "on") return { status, ...namesOf(plug, outlet) };
         throw new Error(`the switch shows outlet ${outlet} as neither on nor off`);
       }),
   };

@@ -1141,6 +1141,9 @@ export namespace leasehold {
             /** LedgerKnownDisk medium. */
             medium: string;
 
+            /** LedgerKnownDisk parts. */
+            parts: string[];
+
             /**
              * Creates a new LedgerKnownDisk instance using the specified properties.
              * @param [properties] Properties to set
@@ -1203,6 +1206,9 @@ export namespace leasehold {
                 /** LedgerKnownDisk medium */
                 medium?: string;
 
+                /** LedgerKnownDisk parts */
+                parts?: string[];
+
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
             }
@@ -1244,6 +1250,9 @@ export namespace leasehold {
 
             /** LedgerFoundDisk chosen. */
             chosen: boolean;
+
+            /** LedgerFoundDisk parts. */
+            parts: string[];
 
             /**
              * Creates a new LedgerFoundDisk instance using the specified properties.
@@ -1312,6 +1321,9 @@ export namespace leasehold {
 
                 /** LedgerFoundDisk chosen */
                 chosen?: boolean;
+
+                /** LedgerFoundDisk parts */
+                parts?: string[];
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];
@@ -6691,6 +6703,9 @@ export namespace leasehold {
                 /** Test readers. */
                 readers: string[];
 
+                /** Test plug. */
+                plug: string;
+
                 /**
                  * Creates a new Test instance using the specified properties.
                  * @param [properties] Properties to set
@@ -6767,6 +6782,9 @@ export namespace leasehold {
 
                     /** Test readers */
                     readers?: string[];
+
+                    /** Test plug */
+                    plug?: string;
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

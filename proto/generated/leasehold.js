@@ -3125,6 +3125,7 @@ export const leasehold = $root.leasehold = (() => {
              * @property {string} [name] LedgerKnownDisk name
              * @property {string} [fileSystem] LedgerKnownDisk fileSystem
              * @property {string} [medium] LedgerKnownDisk medium
+             * @property {Array.<string>} [parts] LedgerKnownDisk parts
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -3150,6 +3151,7 @@ export const leasehold = $root.leasehold = (() => {
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
             const LedgerKnownDisk = function (properties) {
+                this.parts = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -3179,6 +3181,14 @@ export const leasehold = $root.leasehold = (() => {
              * @instance
              */
             LedgerKnownDisk.prototype.medium = "";
+
+            /**
+             * LedgerKnownDisk parts.
+             * @member {Array.<string>} parts
+             * @memberof leasehold.v1.LedgerKnownDisk
+             * @instance
+             */
+            LedgerKnownDisk.prototype.parts = $util.emptyArray;
 
             /**
              * Creates a new LedgerKnownDisk instance using the specified properties.
@@ -3218,6 +3228,9 @@ export const leasehold = $root.leasehold = (() => {
                     writer.uint32(/* id 2, wireType 2 =*/18).string(message.fileSystem);
                 if (message.medium != null && $Object.hasOwnProperty.call(message, "medium") && message.medium !== "")
                     writer.uint32(/* id 3, wireType 2 =*/26).string(message.medium);
+                if (message.parts != null && message.parts.length)
+                    for (let i = 0; i < message.parts.length; ++i)
+                        writer.uint32(/* id 4, wireType 2 =*/34).string(message.parts[i]);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -3289,6 +3302,14 @@ export const leasehold = $root.leasehold = (() => {
                                 delete message.medium;
                             continue;
                         }
+                    case 4: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.parts && message.parts.length))
+                                message.parts = [];
+                            message.parts.push(reader.stringVerify());
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -3333,6 +3354,13 @@ export const leasehold = $root.leasehold = (() => {
                 if (object.medium != null)
                     if (typeof object.medium !== "string" || object.medium.length)
                         message.medium = $String(object.medium);
+                if (object.parts) {
+                    if (!$Array.isArray(object.parts))
+                        throw $TypeError(".leasehold.v1.LedgerKnownDisk.parts: array expected");
+                    message.parts = $Array(object.parts.length);
+                    for (let i = 0; i < object.parts.length; ++i)
+                        message.parts[i] = $String(object.parts[i]);
+                }
                 return message;
             };
 
@@ -3353,6 +3381,8 @@ export const leasehold = $root.leasehold = (() => {
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let object = {};
+                if (options.arrays || options.defaults)
+                    object.parts = [];
                 if (options.defaults) {
                     object.name = "";
                     object.fileSystem = "";
@@ -3364,6 +3394,11 @@ export const leasehold = $root.leasehold = (() => {
                     object.fileSystem = message.fileSystem;
                 if (message.medium != null && $Object.hasOwnProperty.call(message, "medium"))
                     object.medium = message.medium;
+                if (message.parts && message.parts.length) {
+                    object.parts = $Array(message.parts.length);
+                    for (let j = 0; j < message.parts.length; ++j)
+                        object.parts[j] = message.parts[j];
+                }
                 return object;
             };
 
@@ -3391,6 +3426,7 @@ export const leasehold = $root.leasehold = (() => {
              * @property {string} [fileSystem] LedgerFoundDisk fileSystem
              * @property {string} [medium] LedgerFoundDisk medium
              * @property {boolean} [chosen] LedgerFoundDisk chosen
+             * @property {Array.<string>} [parts] LedgerFoundDisk parts
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -3416,6 +3452,7 @@ export const leasehold = $root.leasehold = (() => {
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
             const LedgerFoundDisk = function (properties) {
+                this.parts = [];
                 if (properties)
                     for (let keys = $Object.keys(properties), i = 0; i < keys.length; ++i)
                         if (properties[keys[i]] != null && keys[i] !== "__proto__")
@@ -3463,6 +3500,14 @@ export const leasehold = $root.leasehold = (() => {
             LedgerFoundDisk.prototype.chosen = false;
 
             /**
+             * LedgerFoundDisk parts.
+             * @member {Array.<string>} parts
+             * @memberof leasehold.v1.LedgerFoundDisk
+             * @instance
+             */
+            LedgerFoundDisk.prototype.parts = $util.emptyArray;
+
+            /**
              * Creates a new LedgerFoundDisk instance using the specified properties.
              * @function create
              * @memberof leasehold.v1.LedgerFoundDisk
@@ -3504,6 +3549,9 @@ export const leasehold = $root.leasehold = (() => {
                     writer.uint32(/* id 4, wireType 2 =*/34).string(message.medium);
                 if (message.chosen != null && $Object.hasOwnProperty.call(message, "chosen") && message.chosen !== false)
                     writer.uint32(/* id 5, wireType 0 =*/40).bool(message.chosen);
+                if (message.parts != null && message.parts.length)
+                    for (let i = 0; i < message.parts.length; ++i)
+                        writer.uint32(/* id 6, wireType 2 =*/50).string(message.parts[i]);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -3593,6 +3641,14 @@ export const leasehold = $root.leasehold = (() => {
                                 delete message.chosen;
                             continue;
                         }
+                    case 6: {
+                            if (wireType !== 2)
+                                break;
+                            if (!(message.parts && message.parts.length))
+                                message.parts = [];
+                            message.parts.push(reader.stringVerify());
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -3643,6 +3699,13 @@ export const leasehold = $root.leasehold = (() => {
                 if (object.chosen != null)
                     if (object.chosen)
                         message.chosen = $Boolean(object.chosen);
+                if (object.parts) {
+                    if (!$Array.isArray(object.parts))
+                        throw $TypeError(".leasehold.v1.LedgerFoundDisk.parts: array expected");
+                    message.parts = $Array(object.parts.length);
+                    for (let i = 0; i < object.parts.length; ++i)
+                        message.parts[i] = $String(object.parts[i]);
+                }
                 return message;
             };
 
@@ -3663,6 +3726,8 @@ export const leasehold = $root.leasehold = (() => {
                 if (_depth > $util.recursionLimit)
                     throw $Error("max depth exceeded");
                 let object = {};
+                if (options.arrays || options.defaults)
+                    object.parts = [];
                 if (options.defaults) {
                     object.group = "";
                     object.name = "";
@@ -3680,6 +3745,11 @@ export const leasehold = $root.leasehold = (() => {
                     object.medium = message.medium;
                 if (message.chosen != null && $Object.hasOwnProperty.call(message, "chosen"))
                     object.chosen = message.chosen;
+                if (message.parts && message.parts.length) {
+                    object.parts = $Array(message.parts.length);
+                    for (let j = 0; j < message.parts.length; ++j)
+                        object.parts[j] = message.parts[j];
+                }
                 return object;
             };
 
@@ -19710,6 +19780,7 @@ export const leasehold = $root.leasehold = (() => {
                  * @property {string} [digest] Test digest
                  * @property {Array.<string>} [alternatives] Test alternatives
                  * @property {Array.<string>} [readers] Test readers
+                 * @property {string} [plug] Test plug
                  * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
                  */
 
@@ -19808,6 +19879,14 @@ export const leasehold = $root.leasehold = (() => {
                 Test.prototype.readers = $util.emptyArray;
 
                 /**
+                 * Test plug.
+                 * @member {string} plug
+                 * @memberof leasehold.v1.LedgerOutletRecord.Test
+                 * @instance
+                 */
+                Test.prototype.plug = "";
+
+                /**
                  * Creates a new Test instance using the specified properties.
                  * @function create
                  * @memberof leasehold.v1.LedgerOutletRecord.Test
@@ -19857,6 +19936,8 @@ export const leasehold = $root.leasehold = (() => {
                     if (message.readers != null && message.readers.length)
                         for (let i = 0; i < message.readers.length; ++i)
                             writer.uint32(/* id 8, wireType 2 =*/66).string(message.readers[i]);
+                    if (message.plug != null && $Object.hasOwnProperty.call(message, "plug") && message.plug !== "")
+                        writer.uint32(/* id 9, wireType 2 =*/74).string(message.plug);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -19971,6 +20052,15 @@ export const leasehold = $root.leasehold = (() => {
                                 message.readers.push(reader.stringVerify());
                                 continue;
                             }
+                        case 9: {
+                                if (wireType !== 2)
+                                    break;
+                                if ((value = reader.stringVerify()).length)
+                                    message.plug = value;
+                                else
+                                    delete message.plug;
+                                continue;
+                            }
                         }
                         reader.skipType(wireType, _depth, tag);
                         if (!reader.discardUnknown) {
@@ -20038,6 +20128,9 @@ export const leasehold = $root.leasehold = (() => {
                         for (let i = 0; i < object.readers.length; ++i)
                             message.readers[i] = $String(object.readers[i]);
                     }
+                    if (object.plug != null)
+                        if (typeof object.plug !== "string" || object.plug.length)
+                            message.plug = $String(object.plug);
                     return message;
                 };
 
@@ -20069,6 +20162,7 @@ export const leasehold = $root.leasehold = (() => {
                         object.hadFailed = false;
                         object.patience = 0;
                         object.digest = "";
+                        object.plug = "";
                     }
                     if (message.outlets != null && $Object.hasOwnProperty.call(message, "outlets"))
                         object.outlets = message.outlets;
@@ -20092,6 +20186,8 @@ export const leasehold = $root.leasehold = (() => {
                         for (let j = 0; j < message.readers.length; ++j)
                             object.readers[j] = message.readers[j];
                     }
+                    if (message.plug != null && $Object.hasOwnProperty.call(message, "plug"))
+                        object.plug = message.plug;
                     return object;
                 };
 

@@ -60,6 +60,23 @@ test("R8: a name that two plugs carry is refused, and each is read by its number
   assert.equal(wti.sessions.admitted, 4);
 });
 
+test("F10: a name that has passed to another plug since its test is neither switched off nor read", async (t) => {
+  const { device, thrown } = await emulated(t);
+  assert.deepEqual([await answerOf(device(), "alpha-2"), device().plugOf("alpha-2")], ["on", "2"]);
+  const moved = device().sparing([], () => "1");
+  assert.deepEqual(
+    [await moved.command("alpha-2", "off", LONG_MS), await moved.status("alpha-2", LONG_MS), thrown],
+    [false, null, []],
+  );
+  assert.match(device().trouble() ?? "", /has passed from plug 1, which was tested, to plug 2/);
+  assert.equal(
+    await device()
+      .sparing([], () => "2")
+      .command("alpha-2", "off", LONG_MS),
+    true,
+  );
+});
+
 test("it waits for another session to end, and a command that gave up is never sent", async (t) => {
   const { device, wti, thrown } = await emulated(t);
   const person = connect(wti.port, "127.0.0.1");

@@ -270,3 +270,28 @@ test("X11: a disk that an earlier agent for storage may bring up is not reserved
     assert.equal(diskReservationsOf(world.ledger, SELF, () => 0).length, count);
   }
 });
+
+test("X10: a snapshot in place of one device makes a node unfit, and the holder records a replacement", async () => {
+  const { world, here, there, judge } = withDisk();
+  const on = (...ids: number[]) => ({
+    fileSystem: "btrfs 1",
+    medium: "",
+    parts: ids.map((id) => `wwid naa.${id}`),
+  });
+  here(on(1, 2), true);
+  assert.deepEqual(
+    (await decodeLedger(Readable.from(encodeLedger(world.ledger)))).leases,
+    world.ledger.leases,
+  );
+  const { finding, offer } = judge({ found: on(1, 9) });
+  assert.match(finding?.why ?? "", /has another device here.* forget .*naa\.9, and was .*naa\.2/);
+  assert.equal(judge({ found: on(1, 9) }, offer).report?.chosen, true, "by the operator's word");
+  for (const found of [on(1, 2), on(1), on(1, 2, 3), on()]) assert.equal(judge({ found }).finding, null);
+  world.grant();
+  here();
+  there();
+  assert.equal(judge({ parts: on(1, 2).parts }, null, SELF).report, null);
+  assert.equal(judge({ parts: on(1, 9).parts }).report, null, "of another node");
+  here(judge({ parts: on(1, 9).parts }, null, SELF).report!, true);
+  assert.equal(judge({ found: on(1, 9) }).finding, null);
+});

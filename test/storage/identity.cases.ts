@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { once } from "node:events";
 import { existsSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import { cgroupMount } from "../../services/agents/cgroup.ts";
 import { ambiguityOf } from "../../services/agents/storage/identity.ts";
 import { listMounts } from "../../services/agents/storage/mounts.ts";
@@ -309,4 +309,47 @@ test("X10: a disk keeps its identity beside the signature of a former file syste
   await sh(`printf _BHRfS_M | dd of=${device} bs=1 seek=65600 conv=notrunc,fsync status=none`);
   assert.equal((await sh(`blkid -p ${device} >/dev/null 2>&1 || echo $?`)).trim(), "8");
   assert.deepEqual(await identityIn(member), identity);
+});
+
+/** Shows the loop device with a WWID until the test ends. */
+async function withId(t: TestContext, device: string, id: string): Promise<void> {
+  const [real, own] = [`/sys/devices/virtual/block/${basename(device)}`, `sys-${basename(device)}`];
+  await sh(`mkdir ${own}; for each in dev size uevent; do cat ${real}/$each >${own}/$each; done
+echo naa.${id} >${own}/wwid; mount --bind ${own} ${real}`);
+  t.after(() => sh(`umount ${real}`));
+}
+
+test("X10: a Btrfs is known by the ids of its devices", { skip: noBtrfs }, async (t) => {
+  await sh("truncate -s 120M leg1.img leg2.img");
+  const [one, two] = [await attach("leg1.img"), await attach("leg2.img")];
+  await sh(`mkfs.btrfs -q ${one} ${two}`);
+  await withId(t, one, "1");
+  await withId(t, two, "2");
+  const member = memberOn("legs.data", one);
+  const found = await identityIn(member);
+  assert.deepEqual(found.parts, ["wwid naa.1", "wwid naa.2"]);
+  const clearedDisk = { ...found, parts: ["wwid naa.1", "wwid naa.9"] };
+  await assert.rejects(start({ ...member, clearedDisk }), /has another device here/);
+  await stop(member);
+  await start({ ...member, clearedDisk: found });
+  assert.deepEqual(await runner.survey(member, { sought: [clearedDisk], isKnown: true }), {
+    parts: found.parts,
+  });
+  await stop(member);
+});
+
+test("X10: an external log is known by its id, and a start does not choose between it and its copy", async (t) => {
+  await sh("truncate -s 16M log.img logged.img; mkfs.ext4 -q -b 4096 -O journal_dev log.img");
+  const [log, device] = [await attach("log.img"), await attach("logged.img")];
+  await sh(`mkfs.ext4 -q -b 4096 -J device=${log} ${device}`);
+  await withId(t, log, "7");
+  const members = ["", `journal_path=${log}`].map((options) => memberOn("logged.data", device, options));
+  for (const member of members) assert.deepEqual((await identityIn(member)).parts, ["wwid naa.7"]);
+  const clearedDisk = await identityIn(members[0]!);
+  await sh("cp log.img oldlog.img");
+  await attach("oldlog.img");
+  for (const member of members) {
+    await assert.rejects(start({ ...member, clearedDisk }), /its log may be .* a copy/);
+    await stop(member);
+  }
 });

@@ -27,6 +27,11 @@ export function plugsOf(listing: string): Plug[] {
 
 const withoutZeros = (id: string): string => id.replace(/^0+(?=\d+$)/, "");
 
+export const namesOf = ({ id, name }: Plug, outlet: string) => ({
+  label: name,
+  ...(withoutZeros(id) !== withoutZeros(outlet.toLowerCase()) && { plug: id }),
+});
+
 /** The plug with that number or name. If a name could stand for two, the loss of one would go unnoticed (R8). */
 export function plugFor(plugs: readonly Plug[], outlet: string): Plug {
   const wanted = outlet.toLowerCase();
@@ -36,7 +41,7 @@ export function plugFor(plugs: readonly Plug[], outlet: string): Plug {
   if (found.length > 1)
     throw new Error(
       `the switch calls plugs ${found.map(({ id }) => id).join(" and ")} ${outlet}; ` +
-        "list each supply by its number in the node's power, or rename one",
+        "list each supply by its number in the node's power, and rename only a plug that does not feed it",
     );
   const there = plugs.map(({ id, name }) => `${id} ${name}`).join(", ");
   throw new Error(`the switch has no outlet ${outlet}; it lists ${there || "none"}`);

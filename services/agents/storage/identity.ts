@@ -5,6 +5,7 @@ import {
   describeOtherDisk,
   isAnother,
   isWorldwide,
+  isWrongFor,
   mountedNameOf,
 } from "../../disknames.ts";
 import type { Resource, ResourceSpec } from "../../port.ts";
@@ -14,6 +15,7 @@ import type { Disk, Source } from "./disks.ts";
 import { FIXED_NAME, USUAL_TYPES } from "./keeperscript.ts";
 import { namesIn } from "./kernelfiles.ts";
 import { devicesWithin, extentOf, extentOfFile, extentOfMedium, mediumOf } from "./media.ts";
+import { isBtrfs, mountedPartsOf, type Parts, partsOf } from "./parts.ts";
 import { copyOf } from "./signatures.ts";
 
 /**
@@ -32,21 +34,25 @@ done`;
 
 const WITHOUT_DISK = /^(fuse(\.|$)|9p$|virtiofs$|overlay$|tmpfs$)/;
 
-/** Null if there is nothing to read, as with DRBD on a secondary. */
-export async function identityOf(
-  { disk, image }: Source,
-  run: RunProgram,
-  { isMounted = false } = {},
-): Promise<DiskIdentity | null> {
+async function read({ disk, image }: Source, run: RunProgram, isMounted: boolean) {
   const path = disk?.path ?? image;
   if (path === null) return null;
   const { status, output } = await run(["sh", "-c", READ, "identity", path, isMounted ? "mounted" : ""]);
   if (status !== 0) return null;
-  const [type, uuid] = ["TYPE", "UUID"].map((key) => new RegExp(`^${key}=(.*)`, "m").exec(output)?.[1]);
+  const [type, uuid, journal] = ["TYPE", "UUID", "EXT_JOURNAL"].map(
+    (key) => new RegExp(`^${key}=(.*)`, "m").exec(output)?.[1],
+  );
   // Each node may name another device of one Btrfs.
   const medium = type === "btrfs" ? "" : mediumOf(disk ? extentOf(disk.number) : extentOfFile(path));
-  return { fileSystem: type && uuid ? `${type} ${uuid}` : "", medium };
+  return { found: { fileSystem: type && uuid ? `${type} ${uuid}` : "", medium }, journal };
 }
+
+/** Without its parts. Null if there is nothing to read, as with DRBD on a secondary. */
+export const identityOf = async (
+  source: Source,
+  run: RunProgram,
+  { isMounted = false } = {},
+): Promise<DiskIdentity | null> => (await read(source, run, isMounted))?.found ?? null;
 
 const hasPartitions = (number: string): boolean =>
   namesIn(`/sys/dev/block/${number}`).some((name) =>
@@ -79,17 +85,40 @@ export async function ambiguityOf(
 ): Promise<string | null> {
   const hasIds = [found, ...sought].every(({ medium }) => isWorldwide(medium));
   const isCertain = !mayMeanCopy(name, disk);
-  if (hasIds || found.fileSystem === "" || (isCertain && !found.fileSystem.startsWith("btrfs "))) return null;
+  if (hasIds || found.fileSystem === "" || (isCertain && !isBtrfs(found.fileSystem))) return null;
   const copy = await copyOf(disk.number, found.fileSystem, isCertain);
   if (copy === null) return null;
   const [one, other] = copy.paths;
-  if (isCertain)
+  if (isCertain && !copy.isUnread)
     return `Btrfs may take ${one} or ${other} beside ${name}, and one is a copy of the other; detach the copy`;
   const fault = copy.isUnread
     ? `${other} cannot be read, so ${one} may be a copy of it; repair or detach it`
     : `${name} may mean ${one} or ${other}, and one is a copy of the other; ` +
       "detach the copy, give it another UUID and label on the holder";
-  return `${fault}, or name the disk by an id of its own, as /dev/disk/by-id/wwn-… or virtio-…`;
+  return isCertain
+    ? fault
+    : `${fault}, or name the disk by an id of its own, as /dev/disk/by-id/wwn-… or virtio-…`;
+}
+
+/** What the member's name means, with its parts, and why a start could take a snapshot for one of them. */
+export async function inspect(
+  resource: Resource,
+  source: Source,
+  sought: readonly DiskIdentity[],
+  run: RunProgram,
+  { isMounted = false } = {},
+): Promise<{ readonly found: DiskIdentity; readonly ambiguity: string | null } | null> {
+  const [{ disk }, signature] = [source, await read(source, run, isMounted)];
+  if (signature === null) return null;
+  const { found, journal } = signature;
+  if (disk === null) return { found, ambiguity: null };
+  const [{ parts, ambiguity }, ofName]: [Parts, string | null] = await Promise.all([
+    isMounted && isBtrfs(found.fileSystem)
+      ? { parts: mountedPartsOf(found.fileSystem) }
+      : partsOf(disk, found.fileSystem, journal, resource.parameters.options ?? ""),
+    isMounted ? null : ambiguityOf(mountedNameOf(resource), disk, found, sought),
+  ]);
+  return { found: { ...found, ...(parts.length > 0 && { parts }) }, ambiguity: ofName ?? ambiguity ?? null };
 }
 
 /** Throws unless `source` is the disk that the round before this start has looked for. */
@@ -101,8 +130,8 @@ export async function requireClearedDisk(
   const { clearedDisk } = resource;
   if (clearedDisk === undefined) return;
   const name = mountedNameOf(resource);
-  const found = await identityOf(source, operation.run);
-  if (found === null) {
+  const seen = await inspect(resource, source, clearedDisk ? [clearedDisk] : [], operation.run);
+  if (seen === null) {
     if (source.disk !== null || source.image !== null) throw new Error(`${name} cannot be read; see dmesg`);
     // A name that is missing now could appear before the mount. Some file systems take other paths for a source.
     const { type, fstype } = resource.parameters;
@@ -114,9 +143,9 @@ export async function requireClearedDisk(
   }
   if (clearedDisk === null)
     throw new Error(`${name} has appeared after the probes; the next start has new ones`);
-  if (!isAnother(clearedDisk, found)) {
+  const { found, ambiguity } = seen;
+  if (!isWrongFor(clearedDisk, found)) {
     // A restart in place has had no probe.
-    const ambiguity = source.disk && (await ambiguityOf(name, source.disk, found, [clearedDisk]));
     if (ambiguity) throw new Error(ambiguity);
     return;
   }

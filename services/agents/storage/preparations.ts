@@ -6,12 +6,14 @@ import { groupOf } from "../files.ts";
 import type { Operation, StartOperation } from "../resources/agent.ts";
 import { ResourceRecords } from "../resources/records.ts";
 import { realPathBy, type Source } from "./disks.ts";
+import { requireClearedDisk } from "./identity.ts";
 import { textOf } from "./kernelfiles.ts";
 import { isWithin } from "./mounts.ts";
+import { isBtrfs } from "./parts.ts";
 import { nameUsers, usersOf } from "./users.ts";
 
 /** A scan reads every disk of the machine, and any may hang, so a Btrfs on one device goes without. */
-const SCAN = `btrfs inspect-internal dump-super "$0" | grep -q '^num_devices[[:space:]]*1$' || btrfs device scan`;
+const SCAN = `btrfs inspect-internal dump-super "$0" | grep '^num_devices[[:space:]]*1$' || btrfs device scan`;
 
 /** While the partition is open, partx resizes it in place. Otherwise its device would vanish for a moment. */
 const RESIZE = 'blockdev --flushbufs "/dev/$1"; exec partx --update "$0" 9<"$0"';
@@ -21,16 +23,20 @@ const RESIZE = 'blockdev --flushbufs "/dev/$1"; exec partx --update "$0" 9<"$0"'
  * Btrfs. The mount reports a failure.
  */
 export async function learnLayout(
-  { clearedDisk }: Resource & Pick<ResourceSpec, "clearedDisk">,
-  { disk }: Source,
-  { run, launch }: StartOperation,
+  resource: Resource & Pick<ResourceSpec, "clearedDisk">,
+  source: Source,
+  operation: StartOperation,
 ): Promise<void> {
+  const [{ disk }, { run, launch }] = [source, operation];
   if (disk === null) return;
   const folder = `/sys/dev/block/${disk.number}`;
   const whole = textOf(`${folder}/partition`) && /^DEVNAME=(.*)/m.exec(textOf(`${folder}/../uevent`))?.[1];
   if (whole) await run(["sh", "-c", RESIZE, disk.path, whole]);
   // Before Linux 6.4 the scan claims each device, so it needs them free.
-  if (clearedDisk?.fileSystem.startsWith("btrfs ")) await launch(["sh", "-c", SCAN, disk.path]);
+  if (!isBtrfs(resource.clearedDisk?.fileSystem ?? "")) return;
+  const { output } = await launch(["sh", "-c", SCAN, disk.path]);
+  // The scan has also waited for a copy that was too slow for the last look (X10).
+  if (!output.includes("num_devices")) await requireClearedDisk(resource, source, operation);
 }
 
 /** A frozen file system keeps its disk after the unmount, and has no path left to thaw it by (X6). */

@@ -81,7 +81,7 @@ export const devicesNow = (): string =>
     ])
     .join();
 
-type Signature = Partial<Record<"UUID" | "UUID_SUB" | "PTUUID" | "TYPE" | "LABEL", string>> & {
+type Signature = Partial<Record<"UUID" | "UUID_SUB" | "LOGUUID" | "PTUUID" | "TYPE" | "LABEL", string>> & {
   readonly hasFailed?: true;
 };
 
@@ -124,8 +124,33 @@ async function readWithin(number: string, timeout: Millis) {
   return { ...found, number, path };
 }
 
+export const areApart = (a: string, b: string): boolean => !overlap(extentOf(a), extentOf(b));
+const isAlike = (a: string, b: string): boolean => of(a, "size") === of(b, "size");
+
 const isHeld = (number: string): boolean =>
   ["holders", "../holders"].some((folder) => namesIn(`/sys/dev/block/${number}/${folder}`).length > 0);
+
+/** This device, and the topmost ones that are other disks. Empty if there is no other. */
+function readBeside(number: string) {
+  const others = allDevices().filter((each) => !isHeld(each) && areApart(each, number));
+  const read = (each: string) => readWithin(each, isAlike(each, number) ? ALIKE_MS : OTHER_MS);
+  return Promise.all((others.length === 0 ? [] : [number, ...others]).map(read));
+}
+
+/**
+ * The other devices of this one's file system: by its UUID, or by that of its external `log`. Those that have given no
+ * answer may be copies of them, if they have such a size.
+ */
+export async function devicesBeside(number: string, fileSystem: string, log?: string) {
+  const others = (await readBeside(number)).slice(1);
+  const found = others.filter(({ TYPE, UUID, LOGUUID }) =>
+    log === undefined ? `${TYPE} ${UUID}` === fileSystem : LOGUUID === log,
+  );
+  const unread = others.filter(
+    (each) => each.hasFailed && found.some((one) => isAlike(one.number, each.number)),
+  );
+  return { found, unread };
+}
 
 /** The topmost devices that have this file system. It reads only those that `mayBeIt`. */
 export async function devicesWith(fileSystem: string, mayBeIt: (number: string) => boolean): Promise<Disk[]> {
@@ -145,18 +170,19 @@ export interface Copy {
  * If this device `isCertain`, only the other parts of a Btrfs count, which the kernel chooses by itself.
  */
 export async function copyOf(number: string, fileSystem: string, isCertain = false): Promise<Copy | null> {
-  const areApart = (a: string, b: string): boolean => !overlap(extentOf(a), extentOf(b));
-  const others = allDevices().filter((each) => !isHeld(each) && areApart(each, number));
-  const isAlike = (each: string): boolean => of(each, "size") === of(number, "size");
-  const read = (each: string) => readWithin(each, isAlike(each) ? ALIKE_MS : OTHER_MS);
-  const found = await Promise.all((others.length === 0 ? [] : [number, ...others]).map(read));
+  const found = await readBeside(number);
   const same = found.filter((each) => each.number === number || `${each.TYPE} ${each.UUID}` === fileSystem);
   for (const a of same.filter(({ UUID_SUB }) => !isCertain || UUID_SUB !== found[0]!.UUID_SUB)) {
     const b = same.find((each) => each.UUID_SUB === a.UUID_SUB && areApart(a.number, each.number));
     if (b !== undefined) return { paths: [a.path, b.path] };
   }
-  const unread = found.find((each) => each.hasFailed && each.number !== number && isAlike(each.number));
-  return unread === undefined || isCertain ? null : { paths: [found[0]!.path, unread.path], isUnread: true };
+  for (const a of same.filter((each) => !isCertain || each.number !== number)) {
+    const b = found.find(
+      (each) => each.hasFailed && each.number !== number && isAlike(each.number, a.number),
+    );
+    if (b !== undefined) return { paths: [a.path, b.path], isUnread: true };
+  }
+  return null;
 }
 
 export const poolOf = ({ type, source }: Mount): string | null =>

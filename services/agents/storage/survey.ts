@@ -24,10 +24,11 @@ import { ruleOutMountsById } from "./bootmounts.ts";
 import { findSource, isOf, knownDisk, mountPointOf } from "./disks.ts";
 import { isContainer, usersOfBlocks, usersOfDisks } from "./diskusers.ts";
 import { formerDisks } from "./formerdisks.ts";
-import { ambiguityOf, identityOf, isSurelyNoneOf } from "./identity.ts";
+import { identityOf, inspect, isSurelyNoneOf } from "./identity.ts";
 import { activeLayerOf } from "./layers.ts";
 import { devicesWithin, extentOf, extentOfMedium, isInFile, mediumOf } from "./media.ts";
 import { listMounts } from "./mounts.ts";
+import { isBtrfs, mountedPartsOf } from "./parts.ts";
 import { devicesWith } from "./signatures.ts";
 import { deviceMounts, mountsOver, nameUsers, type User } from "./users.ts";
 
@@ -45,6 +46,8 @@ export interface Survey {
   readonly found?: DiskIdentity;
   /** The group has mounted that here. */
   readonly isMounted?: true;
+  /** Those of the group's mounted Btrfs, which can change under its holder. */
+  readonly parts?: readonly string[];
   /** A volume or an array below it that is active, with the remedy (X5). */
   readonly activeLayer?: string;
   /** That a copy answers to the name too, with the remedy (X10). */
@@ -98,7 +101,10 @@ async function survey(
     }).catch((error): Survey => (sought.some(isAttached) ? { doubt: messageOf(error) } : {}));
   const wasStarted = isStarted();
   // An open device could make the stop of the member below it fail.
-  if (wasStarted && isKnown) return {};
+  if (wasStarted && isKnown) {
+    const parts = sought.flatMap(({ fileSystem }) => (isBtrfs(fileSystem) ? mountedPartsOf(fileSystem) : []));
+    return parts.length === 0 ? {} : { parts };
+  }
   const seen = await step("read", READ_MS, (operation) => read(spec, wasStarted, sought, operation)).catch(
     (error): Survey => ({ hangs: messageOf(error) }),
   );
@@ -144,14 +150,12 @@ async function read(
   const { disk } = source;
   const at = isStarted ? await mountPointOf(mountOf(spec)?.at ?? "", run) : null;
   const isMounted = listMounts().some((mount) => mount.at === at && (disk === null || isOf(disk, mount)));
-  const found = await identityOf(source, run, { isMounted });
+  const { found, ambiguity } = (await inspect(spec, source, sought, run, { isMounted })) ?? {};
   const activeLayer = disk === null || isStarted ? null : activeLayerOf(disk.number);
-  const ambiguity =
-    disk && found && !isStarted && (await ambiguityOf(mountedNameOf(spec), disk, found, sought));
   return {
     ...(found && { found, ...(isMounted && { isMounted }) }),
     ...(activeLayer && { activeLayer }),
-    ...(ambiguity && { ambiguity }),
+    ...(ambiguity && !isStarted && { ambiguity }),
   };
 }
 
