@@ -4,7 +4,14 @@ import { isAnother } from "../consensus/ledger/knowndisks.ts";
 import type { Resource } from "../consensus/ledger/resources.ts";
 import type { DiskIdentity, KnownDisk } from "../consensus/ledger/types.ts";
 
-export { diskNameOf, isBind, mountedNameOf, mountOf, mountsDisk } from "../consensus/ledger/disks.ts";
+export {
+  diskNameOf,
+  FIXED_NAME,
+  isBind,
+  mountedNameOf,
+  mountOf,
+  mountsDisk,
+} from "../consensus/ledger/disks.ts";
 export { isAnother, isIdentical, isWorldwide, isWrongFor } from "../consensus/ledger/knowndisks.ts";
 export { ANYWHERE } from "../consensus/ledger/ties.ts";
 export { type GroupName, groupName } from "../consensus/ledger/types.ts";

@@ -33,6 +33,10 @@ export function mountOf(resource: Resource): { readonly source: string; readonly
   return at.startsWith("/") ? { source: isBind(resource) ? "" : source, at } : null;
 }
 
+/** No copy takes these names over. Any other may go by content, by order, by a slot or by a link (X10). */
+export const FIXED_NAME =
+  /^\/dev\/(disk\/by-id\/(wwn-|scsi-[23]|nvme-(eui|uuid)\.|virtio-|dm-uuid-(part\d+-)?mpath-)|rbd\/|zvol\/|drbd)/;
+
 /** The name of the device or image that the member mounts. Empty if there is none, as with NFS. */
 export function mountedNameOf(resource: Resource): string {
   const source = mountOf(resource)?.source ?? "";

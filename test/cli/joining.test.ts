@@ -224,7 +224,7 @@ test("a document with an agent's parameters is not shown at the new machine's pr
 });
 
 test("R8: --power takes sbd only on a physical machine", async () => {
-  const sbd = "type=agent,agent=fence_sbd,options.devices=/dev/sdb,settle=10s,outlet=left";
+  const sbd = "type=agent,agent=fence_sbd,options.devices=/dev/disk/by-id/wwn-0x1,settle=10s,outlet=left";
   const read = (isPhysical: boolean) =>
     readPower(
       "left",

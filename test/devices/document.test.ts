@@ -99,6 +99,11 @@ const REFUSED: readonly [string, string, RegExp][] = [
   ],
   ["sbd without its wait", documentWith("type: agent, agent: fence_sbd"), /set settle/],
   [
+    "sbd on a disk without an id",
+    documentWith("type: agent, agent: fence_sbd, settle: 10s, options: {devices: /dev/sdc}"),
+    /\/dev\/sdc may differ on each machine/,
+  ],
+  [
     "a missing machine as off",
     documentWith(`type: virsh, ${LOGIN}, options: {missing_as_off: true}`),
     /misspelt outlet/,

@@ -19,10 +19,9 @@ import { until } from "../lab/shell.ts";
 import { documentWith, fileWith, LONG_MS } from "./fixture.ts";
 
 const GROUPS = "groups: [{name: web, address: 10.0.0.8/24}, {name: db, address: 10.0.0.9/24, proofs: hard}]";
-const PAIR = documentWith("type: agent, agent: fence_sbd, settle: 10s, options: {devices: /dev/x}").replace(
-  "groups: []",
-  GROUPS,
-);
+const PAIR = documentWith(
+  "type: agent, agent: fence_sbd, settle: 10s, options: {devices: /dev/disk/by-id/wwn-0x1}",
+).replace("groups: []", GROUPS);
 const THREE = PAIR.replace("fencing:", "  - {name: gamma, addresses: [10.0.0.3]}\nfencing:");
 const FIT: Machine = {
   barSleep: async () => null,

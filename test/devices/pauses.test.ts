@@ -7,7 +7,8 @@ import { documentOf, yamlWith } from "../services/resources/documents.ts";
 
 const PLAIN = yamlWith("{address: 10.0.0.9/24}");
 const SBD =
-  "fencing: {devices: [{name: d, type: agent, agent: fence_sbd, options: {devices: /dev/x}, settle: 10s}]}";
+  "fencing: {devices: [{name: d, type: agent, agent: fence_sbd, settle: 10s, " +
+  "options: {devices: /dev/disk/by-id/wwn-0x1}}]}";
 
 for (const [proof, field, more] of [
   ["watchdog", "watchdog: true", ""],

@@ -5,7 +5,7 @@ import { once } from "node:events";
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer as createHttps } from "node:https";
 import { type AddressInfo, createServer, type Server } from "node:net";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { createInterface } from "node:readline";
 import { text } from "node:stream/consumers";
 import { type TestContext, test } from "node:test";
@@ -465,27 +465,30 @@ test("R8: fence_vmware_vcloud: a suspended machine is on", async (t) => {
   assert.equal(await answerOf(device), "off");
 });
 
-test("R8: fence_wti: a group is off only if all its plugs are", async (t) => {
-  let second = "BUSY";
+test("R8: fence_wti: a plug gives a proof, and a group of plugs does not", async (t) => {
   const server = createServer((socket) => {
     socket.on("error", () => {}).write("IPS> ");
     socket.on("data", (line) => {
-      const group = `GROUP NAME | PLUG | STATUS\r\n-----\r\nleft | 1 | OFF\r\n     | 2 | ${second}\r\n`;
+      const group = `GROUP NAME | PLUG | STATUS\r\n-----\r\nleft | 1 | OFF\r\n     | 2 | OFF\r\n`;
       if (line.includes("/X")) socket.end();
-      else if (line.includes("/S")) socket.write(`\r\n${line.includes("/SG") ? group : ""}IPS> `);
+      else if (line.includes("/S"))
+        socket.write(
+          `\r\n${line.includes("/SG") ? group : "PLUG | NAME | STATUS\r\n-----\r\n1 | a | OFF\r\n"}IPS> `,
+        );
     });
   });
   const device = deviceWith(
     `type: agent, agent: fence_wti, address: 127.0.0.1, port: ${await portOf(t, server)}`,
   );
-  assert.equal(await answerOf(device, "left"), "on");
-  second = "OFF";
-  assert.equal(await answerOf(device, "left"), "off");
+  assert.match(await answerOf(device, "left"), /a group gives no proof; list each supply/);
+  assert.equal(await answerOf(device, "1"), "off");
 });
 
 test("R8: fence_sbd: settle must cover the disks' msgwait, and most disks must have the message", async (t) => {
   // The agent only looks at the type of these files. The stand-in for sbd reads the file beside each.
-  const disks = ["a", "b", "c"].map((name) => join(folder, `disk-${name}`));
+  const byId = `/dev/disk/by-id/virtio-${basename(folder)}`;
+  const disks = ["a", "b", "c"].map((name) => join(byId, name));
+  if (spawnSync("mkdir", ["-p", byId]).status === 0) t.after(() => rmSync(byId, { recursive: true }));
   if (disks.some((disk) => spawnSync("mknod", [disk, "b", "0", "0"]).status !== 0))
     return t.diagnostic("only root can make a block device");
   const header = fileWith("Timeout (msgwait) : 1\n");

@@ -1,5 +1,7 @@
 /** Turns the fields of a device into its agent's parameters, and checks them against the metadata. Pure. */
+
 import { ONLY_OUTLET, type RemoteDeviceSpec, type ShortForm } from "../../../consensus/ledger/devices.ts";
+import { FIXED_NAME } from "../../../consensus/ledger/disks.ts";
 import { KNOWN_AGENTS, refusalOf } from "./known.ts";
 import type { Metadata, Parameter } from "./metadata.ts";
 
@@ -172,7 +174,13 @@ export function objectionsTo(
   return found;
 }
 
-function whyNoProof({ settle }: RemoteDeviceSpec, { name, actions, isolates }: Metadata): string | null {
+/** Further names that mean one disk on every machine: by multipath, LVM, iSCSI and AoE. */
+const SHARED_NAME = /^\/dev\/(mapper\/3[\da-f]{16}|disk\/by-(id\/dm-uuid-LVM-|path\/ip-)|etherd\/)/;
+
+function whyNoProof(
+  { settle, options }: RemoteDeviceSpec,
+  { name, actions, isolates }: Metadata,
+): string | null {
   const finding = KNOWN_AGENTS.get(name);
   if (finding?.type === "false") return refusalOf(name);
   const lacking = ["off", "status"].find((action) => !actions.includes(action));
@@ -182,6 +190,13 @@ function whyNoProof({ settle }: RemoteDeviceSpec, { name, actions, isolates }: M
     return "cuts a machine off and leaves it running, which proves no stop (R8); use a power agent";
   if (finding?.type === "conditional" && finding.settles && settle === undefined)
     return "reads as off before the machine has stopped (R8); set settle to the msgwait of `sbd dump`, such as 10s";
+  const disks = name === "fence_sbd" ? (options?.devices?.match(/[^,\s]+/g) ?? []) : [];
+  const vague = disks.find((disk) => !FIXED_NAME.test(disk) && !SHARED_NAME.test(disk));
+  if (vague !== undefined)
+    return (
+      `could write to another disk than its target reads, because ${vague} may differ on each machine (R8); ` +
+      "name that disk by an id of its own, as /dev/disk/by-id/wwn-… or virtio-…"
+    );
   return null;
 }
 

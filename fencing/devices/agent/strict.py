@@ -499,10 +499,12 @@ def cdu(agent):
 
 
 def wti(agent):
-    """The agent reads a group of plugs as off unless one of them is exactly "on"."""
-    if not callable(agent.get_plug_group_status_from_list):
+    """A plug can leave its group unnoticed, and the agent reads even an empty group as off."""
+    if not callable(agent.get_plug_group_status):
         refuse("this version of the agent reads groups in an unknown way")
-    agent.get_plug_group_status_from_list = lambda states: "off" if set(states) == {"off"} else "on"
+    agent.get_plug_group_status = lambda _, options: refuse(
+        "the switch has no plug %s, and a group gives no proof; list each supply by its number in the node's power"
+        % options.get("--plug"))
 
 
 def reread(agent, pattern_of, is_off=lambda states: set(states) == {"off"}):

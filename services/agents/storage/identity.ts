@@ -3,6 +3,7 @@ import { existsSync } from "node:fs";
 import {
   type DiskIdentity,
   describeOtherDisk,
+  FIXED_NAME,
   isAnother,
   isWorldwide,
   isWrongFor,
@@ -12,7 +13,7 @@ import type { Resource, ResourceSpec } from "../../port.ts";
 import type { Operation, RunProgram } from "../resources/agent.ts";
 import { DiskChoices } from "../resources/diskchoices.ts";
 import type { Disk, Source } from "./disks.ts";
-import { FIXED_NAME, USUAL_TYPES } from "./keeperscript.ts";
+import { USUAL_TYPES } from "./keeperscript.ts";
 import { namesIn } from "./kernelfiles.ts";
 import { devicesWithin, extentOf, extentOfFile, extentOfMedium, mediumOf } from "./media.ts";
 import { isBtrfs, mountedPartsOf, type Parts, partsOf } from "./parts.ts";

@@ -1,12 +1,10 @@
 /** The program of the disk keeper (X11). It is written in Perl, like the guards. */
+import { FIXED_NAME } from "../../disknames.ts";
 import { PERL_CGROUPS, PERL_CLOCK, SYSTEM_CALLS } from "../perl.ts";
 
 export const TITLE = "leasehold-disk";
 /** If blkid finds several signatures, as when a file holds an image of ZFS, the first of these counts. */
 export const USUAL_TYPES = "ext4 ext3 ext2 xfs btrfs";
-/** No copy takes these names over. Any other may go by content, by order, by a slot or by a link (X10). */
-export const FIXED_NAME =
-  /^\/dev\/(disk\/by-id\/(wwn-|scsi-[23]|nvme-(eui|uuid)\.|virtio-|dm-uuid-(part\d+-)?mpath-)|rbd\/|zvol\/|drbd)/;
 const BLKFLSBUF = process.arch === "ppc64" ? 0x20001261 : 0x1261;
 /** Has a socket for each UUID. packaging/udev/94-leasehold.rules calls at all of them. */
 const SOCKETS = "/run/leasehold-disks";

@@ -1,7 +1,6 @@
 /** The further devices of a file system. Its name fixes none of them, so a snapshot could stand in for one (X10). */
-import { isWorldwide } from "../../disknames.ts";
+import { FIXED_NAME, isWorldwide } from "../../disknames.ts";
 import { type Disk, knownDisk } from "./disks.ts";
-import { FIXED_NAME } from "./keeperscript.ts";
 import { namesIn } from "./kernelfiles.ts";
 import { attribute, extentOf, mediumOf } from "./media.ts";
 import { areApart, devicesBeside } from "./signatures.ts";
