@@ -5,7 +5,7 @@ import { isatty } from "node:tty";
 import { connectLeases, type Lease } from "../client/leases.ts";
 import type { Credentials } from "../client/wire.ts";
 import { LeaseholdError } from "../errors.ts";
-import { markOf, showLease, stayForHolder } from "../services/agents/delegation/leasemarks.ts";
+import { showLease, stayForHolder, variablesOfJob } from "../services/agents/delegation/leasemarks.ts";
 import { endUnits, stopUnits } from "../services/agents/delegation/unitending.ts";
 import {
   containersOfJob,
@@ -248,7 +248,7 @@ export async function supervise(
   for (const signal of FORWARDED) process.on(signal, forward);
   const job = startJob({
     command: containers?.command ?? command,
-    ofGuard: { ...(containers?.ofGuard ?? { EARLIER: String(earlier) }), LEASE_MARK: markOf(name) },
+    ofGuard: { ...(containers?.ofGuard ?? { EARLIER: String(earlier) }), ...variablesOfJob(name) },
     variables: { LEASEHOLD_LEASE: name, LEASEHOLD_TOKEN: lease.token.toString() },
     timeLeft,
     onWeakGuard: (why) => say("warning", `${why}, so only the command's process group ends with the lease`),

@@ -47,10 +47,11 @@ export function postUnitSentinel(
   deadline: Deadline,
   onFailure: () => void,
 ): Sentinel {
-  const { EARLIER, LEASE_MARK } = ofGuard;
+  const { EARLIER, LEASE_MARK, JOB_BEGAN } = ofGuard;
   const variables = {
     EARLIER,
     LEASE_MARK,
+    JOB_BEGAN,
     HOME: process.env.HOME,
     GUARD: guard,
     UNIT: folderOfCgroup(guard),

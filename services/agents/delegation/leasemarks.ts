@@ -5,6 +5,7 @@
 import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
+import { processOf } from "../resources/strays.ts";
 
 /** Most of the time between two looks of a job at its followers. */
 const SHOWN_MS = 3000;
@@ -13,6 +14,12 @@ const STEP_MS = 100;
 /** With its prefix, it fits the 15 characters of a thread's name. */
 export const markOf = (lease: string): string =>
   createHash("sha256").update(lease).digest("base64url").slice(0, 12);
+
+/** For the programs that end this process's job. It has begun at that tick of the boot. */
+export const variablesOfJob = (lease: string) => ({
+  LEASE_MARK: markOf(lease),
+  JOB_BEGAN: String(processOf(process.pid)?.startedAt ?? 0),
+});
 
 type Stage = "waiting" | "holding" | "refused";
 

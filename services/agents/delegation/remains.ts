@@ -24,6 +24,7 @@ sub has_remains {
   return 0 if $state->{StateChangeTimestampMonotonic} < $since - 1000000;
   my $last = $state->{InactiveExitTimestampMonotonic};
   my ($began) = map { $_ / 10000 - 2 } sort { $a <=> $b } $last, $since - 1000000;
+  $began = $ENV{JOB_BEGAN} if $began < $ENV{JOB_BEGAN};
   my $ended = $state->{ActiveState} =~ /^(inactive|failed)$/ ? 9e15 : $last / 10000 - 2;
   my %facts = map { $_ => [parent_and_birth($_), variable_of($_, 'INVOCATION_ID')] } processes_of_units($state);
   # An earlier run's worker may have young children, also detached ones. A timer's run is the machine's.

@@ -3,7 +3,7 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { PERL_CGROUPS, SYSTEM_CALLS } from "../perl.ts";
 import { PERL_FOLLOWERS } from "./followers.ts";
-import { markOf } from "./leasemarks.ts";
+import { variablesOfJob } from "./leasemarks.ts";
 import { PERL_REMAINS } from "./remains.ts";
 
 const LAST_RESORT_MS = 30_000;
@@ -370,7 +370,7 @@ do {
 /** Each of `reports` is as the guard has given it. `lease` is the name of a job's lease, and empty for a member. */
 function withUnits(reports: readonly string[], script: string, lease: string): Promise<{ stdout: string }> {
   const options = {
-    env: { PATH: "/usr/bin:/bin", LEASE_MARK: lease && markOf(lease) },
+    env: { PATH: "/usr/bin:/bin", ...(lease && variablesOfJob(lease)) },
     timeout: LAST_RESORT_MS,
   };
   return promisify(execFile)("perl", ["-e", script, "--", ...reports], options);

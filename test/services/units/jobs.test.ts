@@ -257,7 +257,7 @@ for (const [how, unit] of [
   });
 
 test("a job leaves the worker of an earlier run of its task alone", async (t) => {
-  const line = `[ -e /run/kept ] || { : >/run/kept; ${WORK} & while sleep 0.2; do (sleep 1 &); done & }; sleep 2`;
+  const line = `[ -e /run/kept ] || { : >/run/kept; ${WORK} & while sleep 0.2; do (sleep 1 &); done & exit; }; sleep 2`;
   await machine.write(
     "/etc/systemd/system/keeps.service",
     `[Service]\nType=oneshot\nKillMode=process\nExecStart=sh -c "${line}"\n`,
