@@ -5,10 +5,12 @@ import { readdir, readFile, readlink, realpath, writeFile } from "node:fs/promis
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
 import type { Millis } from "../../consensus/core/types.ts";
+import { messageOf } from "../../errors.ts";
 import { headOf, shellStepsIn, stepsOf, textWithin } from "../../services/agents/delegation/texts.ts";
 import { processOf } from "../../services/agents/resources/strays.ts";
 import { hasSystemd, systemctl } from "../../services/agents/systemctl.ts";
 import { unitState } from "../../services/agents/unit.ts";
+import { markAtStop, markedIn, markOf } from "./sbdmark.ts";
 
 const ASK_MS = 5000;
 /** Not in the runtime folder, because sbd outlasts that. */
@@ -128,13 +130,30 @@ export function thisSbd(): Sbd {
   /** Read once for a process, because an edit has no effect on an sbd that runs. */
   let start: { pid: string | undefined; steps: string[]; dump: string; hasAllDisks?: boolean } | undefined;
   let unread: readonly string[] = [];
+  let slotsOfSbd: readonly string[] = [];
+  /** The run, disks and slots for which the stop's mark is set up, and for which no earlier mark is left. */
+  let [marksFor, clearedFor] = ["", ""];
   const slotOf = slotReader();
   const unit = async (): Promise<string | undefined> =>
     hasSystemd()
       ? /\/([^/\n]+\.service)$/m.exec(await procFile(await mainAmong(pids), "cgroup"))?.[1]
       : undefined;
+  async function keepMark(run: string): Promise<string | null> {
+    const key = JSON.stringify([run, disksOfSbd, slotsOfSbd]);
+    try {
+      if (marksFor !== key) await markAtStop((await unit()) ?? "", disksOfSbd, slotsOfSbd);
+    } catch (error) {
+      return `the stop of sbd would go unnoticed by the other nodes: ${messageOf(error)}`;
+    }
+    marksFor = key;
+    if (clearedFor === key) return null;
+    const isClear = await Promise.all(disksOfSbd.map((disk) => clearMarks(disk, slotsOfSbd)));
+    if (isClear.every(Boolean)) clearedFor = key;
+    return null;
+  }
   return {
     async runsSbd(disks, slots) {
+      slotsOfSbd = slots;
       disksOfSbd = await Promise.all(disks.map((disk) => realpath(disk).catch(() => disk)));
       const look = async (pid: string): Promise<SbdProcess> =>
         (await isSbd(pid)) ? { files: await openFilesOf(pid), slot: await slotOf(pid) } : { files: [] };
@@ -159,10 +178,11 @@ export function thisSbd(): Sbd {
       for (const disk of disksOfSbd)
         start.dump ||= await firstHeaderOf(run, () => askSbd(disk, "dump").catch(() => ""));
       const fault = optionFault(start.steps, start.dump, settle, await armedSecondsOf(pid));
-      if (fault !== null || disksOfSbd.length < 3) return fault;
+      if (fault !== null) return fault;
+      if (disksOfSbd.length < 3) return keepMark(run);
       start.hasAllDisks ||= !(await lacksDisk(unread, start.steps));
       return start.hasAllDisks
-        ? null
+        ? keepMark(run)
         : `sbd does not read ${unread.join(" ")}; restart it with all three disks`;
     },
     async isSbdDue() {
@@ -201,12 +221,21 @@ export function slotReader(
   };
 }
 
+/** Returns whether the disk had none. sbd writes at once and then waits for `msgwait`, so the next look confirms it. */
+async function clearMarks(disk: string, slots: readonly string[]): Promise<boolean> {
+  const list = await askSbd(disk, "list").catch(() => "");
+  const marked = markedIn(list, slots);
+  for (const slot of marked) void askSbd(disk, "message", markOf(slot), "clear").catch(() => {});
+  return list !== "" && marked.length === 0;
+}
+
 /** The system's sbd, because any process can take that name. One that waits for a disk may outlast its kill. */
-const askSbd = (disk: string, command: "list" | "dump"): Promise<string> =>
+const askSbd = (disk: string, ...command: readonly string[]): Promise<string> =>
   Promise.race([
-    promisify(execFile)("sbd", ["-d", disk, command], { timeout: ASK_MS, env: { PATH: SYSTEM_PATH } }).then(
-      ({ stdout }) => stdout,
-    ),
+    promisify(execFile)("sbd", ["-d", disk, ...command], {
+      timeout: ASK_MS,
+      env: { PATH: SYSTEM_PATH },
+    }).then(({ stdout }) => stdout),
     sleep(ASK_MS, "", { ref: false }),
   ]);
 

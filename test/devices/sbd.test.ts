@@ -1,9 +1,9 @@
 /** A node judges its own sbd. */
 
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { test } from "node:test";
 import {
@@ -14,6 +14,7 @@ import {
   readsSlots,
   slotReader,
 } from "../../daemon/machine/sbd.ts";
+import { markedIn, markingScript } from "../../daemon/machine/sbdmark.ts";
 import { stepsOf } from "../../services/agents/delegation/texts.ts";
 import { until } from "../lab/shell.ts";
 import { LONG_MS } from "./fixture.ts";
@@ -98,4 +99,19 @@ test("R8: an sbd needs all three disks, but may have lost one", async () => {
     true,
     "edited, not restarted",
   );
+});
+
+test("R8: an sbd that stops in order leaves a mark on each disk, and a killed one does not", (t) => {
+  const folder = mkdtempSync(`${tmpdir()}/leasehold-sbd-`);
+  t.after(() => rmSync(folder, { recursive: true }));
+  const sbd = '#!/bin/sh\n[ $3 = allocate ] || printf "1\\t%s\\t%s\\n" "$4" $5 >>"$2"\n';
+  writeFileSync(`${folder}/sbd`, sbd, { mode: 0o755 });
+  const disks = [`${folder}/a`, `${folder}/it's b`];
+  const stop = (EXIT_CODE: string) => {
+    for (const disk of disks) writeFileSync(disk, "0\tleft\tclear\n");
+    const env = { EXIT_CODE, PATH: `${folder}:${process.env.PATH}` };
+    execFileSync("sh", ["-c", markingScript(disks, ["Left"])], { env });
+    return disks.flatMap((disk) => markedIn(readFileSync(disk, "utf8"), ["Left", "right"]));
+  };
+  assert.deepEqual([stop("killed"), stop("exited")], [[], ["Left", "Left"]]);
 });

@@ -506,7 +506,8 @@ test("R8: fence_sbd: settle must cover the disks' msgwait, and most disks must h
   assert.match(await read("10", "off", "off", "off"), /settle is 10 ms.*msgwait.* is 1s/);
   assert.equal(await read("1s", "clear", "clear", "off"), "on");
   assert.equal(await read("1s", "off", "off", "clear"), "off");
-  assert.equal(await read("1s", "hangs", "off", "off"), "off");
+  assert.match(await read("1s", "off", "off", "off\n1 left.stopped exit"), /sbd was stopped on that machine/);
+  assert.equal(await read("1s", "hangs", "off", "off\n1 left.stopped clear"), "off");
   assert.equal(await read("1s", "hangs", "clear", "off"), "on");
   rmSync(disks[2]!);
   assert.equal(await read("1s", "off", "off", ""), "off", "one of three may be lost");

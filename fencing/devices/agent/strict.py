@@ -319,7 +319,7 @@ def sbd(agent):
 
     def status(_, options):
         disks = all_disks(options)
-        states = []
+        states, is_stopped = [], False
         for disk in usable(options):
             times = {name: int(s) for name, s in re.findall(r"\((\w+)\)\s*:\s*(\d+)", ask(options, disk, "dump"))}
             if "msgwait" not in times:
@@ -334,10 +334,15 @@ def sbd(agent):
                        % (agent.settle_ms, times["msgwait"]))
             slots = [line.split() for line in ask(options, disk, "list").splitlines()]
             states += [slot[2] for slot in slots if len(slot) > 2 and slot[1] == options["--plug"]][:1]
+            mark = [options["--plug"].lower() + ".stopped", "exit"]
+            is_stopped |= any([word.lower() for word in slot[1:3]] == mark for slot in slots)
         if not states:
             refuse("no readable disk has a slot %s; see `sbd list`" % options["--plug"])
         # sbd keeps a machine running while it reads a majority of the disks.
-        return "off" if 2 * sum(state in ("off", "reset") for state in states) > len(disks) else "on"
+        is_off = 2 * sum(state in ("off", "reset") for state in states) > len(disks)
+        if is_off and is_stopped:
+            refuse("sbd was stopped on that machine, so it may run on; switch it off, and confirm that")
+        return "off" if is_off else "on"
 
     agent.get_power_status, agent.parse_sbd_devices = status, usable
 

@@ -5,7 +5,6 @@
 import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { processOf } from "../resources/strays.ts";
 
 /** Most of the time between two looks of a job at its followers. */
 const SHOWN_MS = 3000;
@@ -18,7 +17,7 @@ export const markOf = (lease: string): string =>
 /** For the programs that end this process's job. It has begun at that tick of the boot. */
 export const variablesOfJob = (lease: string) => ({
   LEASE_MARK: markOf(lease),
-  JOB_BEGAN: String(processOf(process.pid)?.startedAt ?? 0),
+  JOB_BEGAN: /.*\)(?: \S+){19} (\d+)/s.exec(readFileSync("/proc/self/stat", "utf8"))?.[1] ?? "0",
 });
 
 type Stage = "waiting" | "holding" | "refused";
