@@ -156,7 +156,7 @@ export class Findings {
     const { document } = this.#deps;
     const termsOf = (spec: FenceDeviceSpec, outlet: Outlet) => {
       const alternatives = keysBeside(asked, node, outlet);
-      const plug = spec.type === "wti" ? openDevice(spec).plugOf(outlet.outlet) : undefined;
+      const plug = spec.type === "lab" ? undefined : openDevice(spec).plugOf(outlet.outlet);
       return {
         ...trialsOf(spec),
         ...(plug && { plug }),

@@ -5,6 +5,7 @@ import { basename } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { type FenceDeviceSpec, ONLY_OUTLET, type RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
+import type { OutletState } from "../port.ts";
 import { KNOWN_AGENTS } from "./agent/known.ts";
 import { type Metadata, metadataOf } from "./agent/metadata.ts";
 import {
@@ -21,7 +22,7 @@ import { isYes, objectionsTo, plugOf, presetOf, settingsOf } from "./agent/param
 import { siteProgramsOf, versionOf } from "./agent/programs.ts";
 import { findAgent, type Launch, type Ran, runAgent } from "./agent/run.ts";
 import { launchOf } from "./agent/strict.ts";
-import { type Deadline, type Driver, UnconfirmedOff } from "./driver.ts";
+import { checkNames, type Deadline, type Driver, UnconfirmedOff } from "./driver.ts";
 import { readSecret, withoutSecrets } from "./secret.ts";
 
 /** Programs that `fence-agents` only recommends. */
@@ -41,6 +42,8 @@ const EXIT_OFF = 2;
 const EXIT_BUSY = 75;
 const BUSY_PAUSE_MS = 500;
 const SAID_MAX = 300;
+/** Of strict.py: the number of an outlet that was asked for by its name. */
+const PLUG = /^Named plug: (\S+)$/m;
 
 const asked = new Map<string, Pick<Metadata, "name" | "isInTable">>();
 
@@ -72,30 +75,35 @@ export function untrustedAgentOf(spec: FenceDeviceSpec | undefined): string | nu
 export function agentDriver(spec: RemoteDeviceSpec): Driver {
   /** The outlets whose last command was an "off" that has succeeded, with the time by which that must have acted. */
   const switchedOff = new Map<string, number>();
-  const read = async (outlet: string, deadline: Deadline): Promise<"on" | "off"> => {
+  const read = async (outlet: string, deadline: Deadline): Promise<OutletState> => {
     const { code, stdout, stderr, failure } = await askInTurn(spec, outlet, "status", deadline);
+    const plug = PLUG.exec(stdout)?.[1];
     if (code === EXIT_DONE) {
       if (performance.now() > (switchedOff.get(outlet) ?? 0)) switchedOff.delete(outlet);
-      return "on";
+      return { status: "on", ...(plug && { plug }) };
     }
     if (code !== EXIT_OFF) throw new Error(failure);
     // Shells and Python also exit with 2 when a script is broken, and its errors may go to a log (R8).
-    if (/^Status: OFF\b/im.test(stdout) || (stderr.trim() === "" && switchedOff.has(outlet))) return "off";
+    if (/^Status: OFF\b/im.test(stdout) || (stderr.trim() === "" && switchedOff.has(outlet)))
+      return { status: "off", ...(plug && { plug }) };
     if (stderr.trim() !== "") throw new Error(failure);
     throw new UnconfirmedOff(`${failure}; if that means off, let it print "Status: OFF"`);
   };
   return {
-    async switch(outlet, action, deadline) {
+    async switch(outlet, action, deadline, expected) {
       switchedOff.delete(outlet);
-      const { code, failure } = await askInTurn(spec, outlet, action, deadline);
+      const plug = action === "off" ? expected.plug : undefined;
+      const { code, stdout, failure } = await askInTurn(spec, outlet, action, deadline, undefined, plug);
+      const found = PLUG.exec(stdout)?.[1];
+      if (plug !== undefined && found !== undefined) checkNames({ plug: found }, expected);
       if (code !== EXIT_DONE) throw new Error(failure);
       if (action === "off") switchedOff.set(outlet, performance.now() + Math.max(spec.bound, spec.timeout));
     },
     async read(outlet, deadline, isGlance) {
-      const status = await read(outlet, deadline);
-      if (status === "on" || isGlance || spec.settle === undefined) return { status };
+      const state = await read(outlet, deadline);
+      if (state.status === "on" || isGlance || spec.settle === undefined) return state;
       await sleep(spec.settle, undefined, { signal: deadline.signal });
-      return { status: await read(outlet, deadline) };
+      return read(outlet, deadline);
     },
   };
 }
@@ -165,6 +173,7 @@ async function ask(
   action: string,
   deadline: Deadline,
   trial?: Trial,
+  testedPlug?: string,
 ): Promise<Ran & { readonly failure: string }> {
   const { agent } = presetOf(spec);
   const program = await findAgent(agent);
@@ -175,6 +184,7 @@ async function ask(
   const [objection] = objectionsTo(spec, metadata, [outlet]);
   if (objection !== undefined) throw new Error(`${objection.field.join(".") || "power"}: ${objection.text}`);
   const { options, variables, secrets } = await inputOf(spec, metadata, trial);
+  if (testedPlug !== undefined) variables.LEASEHOLD_PLUG = testedPlug;
   const plug = plugOf(spec, metadata);
   if (plug !== undefined && outlet !== ONLY_OUTLET) options[plug.name] = outlet;
   const own: Launch = (await launchOf(program, metadata.name, spec.settle)) ?? {

@@ -12,16 +12,17 @@ export interface Deadline {
 
 type Names = Omit<OutletState, "status">;
 
+/** The names that an outlet must not have, and the plug that it had in its test. */
+interface Expected {
+  readonly spared: readonly string[];
+  readonly plug?: string | undefined;
+}
+
 /** The protocol of one type of device. Each call is a new session. An error says why, without secrets. */
 export interface Driver {
   /** What to check if the device stays silent. */
   readonly advice?: string;
-  switch(
-    outlet: string,
-    action: "off" | "on",
-    deadline: Deadline,
-    check: (names: Names) => void,
-  ): Promise<void>;
+  switch(outlet: string, action: "off" | "on", deadline: Deadline, expected: Expected): Promise<void>;
   /** A glance does not wait for `settle`, so its "off" is no proof. */
   read(outlet: string, deadline: Deadline, isGlance?: boolean): Promise<OutletState>;
 }
@@ -39,6 +40,11 @@ export function whyMisnamed(
     `its name has passed from plug ${tested}, which was tested, to plug ${plug}; ` +
     "give the name back, or write the number of the right plug as the outlet"
   );
+}
+
+export function checkNames(names: Names, { spared, plug }: Expected): void {
+  const why = whyMisnamed(names, spared, plug);
+  if (why !== null) throw new Error(why);
 }
 
 /** An answer that counts as "off" only after a command. */
@@ -121,23 +127,21 @@ export function deviceOf(name: string, driver: Driver): InspectableDevice {
   }
 
   const sparing: InspectableDevice["sparing"] = (nodes, testedPlug) => {
-    const checkOf = (outlet: string) => (names: Names) => {
-      const why = whyMisnamed(names, nodes, testedPlug?.(outlet));
-      if (why !== null) throw new Error(why);
-    };
+    const expectedOf = (outlet: string): Expected => ({ spared: nodes, plug: testedPlug?.(outlet) });
     return {
       name,
       async command(outlet, action, timeout) {
         trouble = null;
         return (
-          (await urgent(timeout, (deadline) => driver.switch(outlet, action, deadline, checkOf(outlet)))) !==
-          null
+          (await urgent(timeout, (deadline) =>
+            driver.switch(outlet, action, deadline, expectedOf(outlet)),
+          )) !== null
         );
       },
       status: (outlet, timeout) =>
         urgent(timeout, async (deadline) => {
           const state = await read(outlet, deadline);
-          checkOf(outlet)(state);
+          checkNames(state, expectedOf(outlet));
           if (distrusted.has(outlet)) throw new Error("the outlet also read as off while its node ran");
           return state.status;
         }),

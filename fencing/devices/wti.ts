@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
 import { messageOf } from "../../errors.ts";
 import { objectionsToAddress } from "./agent/parameters.ts";
-import type { Deadline, Driver } from "./driver.ts";
+import { checkNames, type Deadline, type Driver } from "./driver.ts";
 import { readSecret } from "./secret.ts";
 import { namesOf, type Plug, plugFor, plugsOf } from "./wti/plugs.ts";
 import { Telnet } from "./wti/telnet.ts";
@@ -22,12 +22,12 @@ const PAGES_MAX = 8;
 
 export function wtiDriver(spec: RemoteDeviceSpec): Driver {
   return {
-    switch: (outlet, action, deadline, check) =>
+    switch: (outlet, action, deadline, expected) =>
       inSession(spec, deadline, async (telnet) => {
         // By number, so that exactly the plug is switched whose status is read.
         const plug = plugFor(await list(telnet), outlet);
         const { id } = plug;
-        if (action === "off") check(namesOf(plug, outlet));
+        if (action === "off") checkNames(namesOf(plug, outlet), expected);
         telnet.send(`/${action} ${id},y`);
         let answer = await telnet.expect(PROMPT, CONFIRM);
         if (CONFIRM.test(answer)) {

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { createServer as createHttps } from "node:https";
 import { type AddressInfo, createServer, type Server } from "node:net";
 import { basename, join } from "node:path";
@@ -603,4 +603,19 @@ test("fence_vmware_rest names the cause of a failed login", async (t) => {
 test("ipmi: a level that cannot switch is refused", async () => {
   const device = deviceWith(`type: ipmi, address: 127.0.0.1, ${LOGIN}, options: {privlvl: user}`);
   assert.match(await answerOf(device), /not switch it/);
+});
+
+test("F10: an SNMP agent does not switch an outlet whose name had another number in its test", async () => {
+  const [switched, oid] = [join(folder, "switched"), ".1.3.6.1.4.1.318.1.1.12.3.5.1.1.2"];
+  const get = fileWith(`#!/bin/sh\necho .1.3.1 1\n`);
+  const walk = fileWith(`#!/bin/sh\necho '${oid}.4 "db"'\n`);
+  const set = fileWith(`#!/bin/sh\n: >${switched}; exit 1\n`);
+  const paths = `snmpget_path: ${get}, snmpwalk_path: ${walk}, snmpset_path: ${set}`;
+  const device = deviceWith(`type: agent, agent: fence_apc_snmp, address: 127.0.0.1, options: {${paths}}`);
+  assert.deepEqual([await answerOf(device, "db"), device.plugOf("db")], ["on", "1.2.4"]);
+  await device.sparing([], () => "1.2.2").command("db", "off", LONG_MS);
+  assert.match(device.trouble() ?? "", /has passed from plug 1\.2\.2, which was tested, to plug 1\.2\.4/);
+  assert.equal(existsSync(switched), false);
+  await device.sparing([], () => "1.2.4").command("db", "off", LONG_MS);
+  assert.equal(existsSync(switched), true);
 });

@@ -417,9 +417,15 @@ def with_screens(status, conn, options):
         return status(conn, options), screens
 
 
-def require_one(names, options):
-    if names.count(options["--plug"]) > 1:
+def require_one(outlets, options):
+    """Takes pairs of a number and a name. The name may have passed to another outlet since its test (F10)."""
+    numbers = [number for number, name in outlets if name == options["--plug"]]
+    if len(numbers) > 1:
         refuse("several outlets have that name, and the agent would switch one; give the node's a name of its own")
+    for number in numbers:
+        print("Named plug: " + number, flush=True)
+        if number != os.environ.get("LEASEHOLD_PLUG", number):
+            refuse("another outlet has that name now")
 
 
 def snmp_names(agent):
@@ -433,7 +439,9 @@ def snmp_names(agent):
             # Lindy lists further fields behind the name.
             names = [row[-1].strip('"') for row in table]
             if not options["--plug"].isdigit():
-                require_one([name if name == options["--plug"] else name.split(",")[0] for name in names], options)
+                names = [name if name == options["--plug"] else name.split(",")[0] for name in names]
+                # On a chain of units, the last fields of the OID differ.
+                require_one(zip((".".join(row[0].split(".")[-3:]) for row in table), names), options)
 
         outlets.append(options["--plug"])
         try:
@@ -497,7 +505,7 @@ def cdu(agent):
         if not re.fullmatch(r"\w+(\W\w+)?", options["--plug"]):
             refuse("the agent switches only an outlet whose name has at most one hyphen or dot; rename it, as to db_01")
         result, screens = with_screens(status, conn, options)
-        require_one(re.findall(r"(?m)^ *\S+[ \t]+(\S+(?: \w+)??)\s+(?:Idle |Wake )?(?:On|Off)\b", screens[-1]), options)
+        require_one(re.findall(r"(?m)^ *(\S+)[ \t]+(\S+(?: \w+)??)\s+(?:Idle |Wake )?(?:On|Off)\b", screens[-1]), options)
         return result
 
     agent.get_power_status = unique

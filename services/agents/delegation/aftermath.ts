@@ -13,18 +13,21 @@ import { hasOwnGuard } from "../reserved.ts";
 import { systemctl } from "../systemctl.ts";
 import { allScopes, attempt, membersIn, userSlice } from "../tags.ts";
 import { monotonicNow, plainStates, runs, type UnitState } from "../unit.ts";
-import { isInstanceFor, isOfBoot } from "../unitstate.ts";
+import { isInstanceFor, isOfBoot, listProperty, paragraphsOf } from "../unitstate.ts";
 import { makesUnit, reachOf, waitsForItsUnit } from "./askedunits.ts";
 import { asksFor, type BegunUnit, isLogin, isMachinesOwn, isTransient, type UnitRuns } from "./begununits.ts";
 import type { Call } from "./calls.ts";
 import { LAUNCH_MS } from "./launchedwork.ts";
 import { isOpenedByProgram, loginFactOf, mayBeOpenedFrom } from "./launchers.ts";
 import { OtherCallers } from "./othercallers.ts";
+import { nameOfUserUnit, type UserUnit, userUnitsBegunSince } from "./userunits.ts";
 
 /** A target counts only for what it wants. */
 const KINDS = /\.(service|socket|timer|path|target)$/;
 /** Leasehold's own, and Podman's health checks. */
 const HELPERS = /^(leasehold\b|[0-9a-f]{64}\b)/;
+/** A member may make up names without end. */
+const MOST_TEXTS = 200;
 /** The start time of a process is this coarse. */
 const TICK_MS: Millis = 20;
 
@@ -70,6 +73,18 @@ function servicesWithProcesses(slice = dirname(userSlice())): string[] {
   });
 }
 
+/** Those that are named after a unit whose failure starts them, as by OnFailure=alert@%n.service. */
+async function reportsAmong(instances: readonly string[]): Promise<string[]> {
+  if (instances.length === 0) return [];
+  const shown = paragraphsOf(
+    instances,
+    await systemctl(["show", "--property=Id,OnFailureOf", "--", ...instances]),
+  );
+  return instances.filter((unit) =>
+    listProperty(shown.get(unit) ?? "", "OnFailureOf").some((failed) => isInstanceFor(failed, unit)),
+  );
+}
+
 type Ties = Pick<UnitState, "wantedBy" | "triggers">;
 
 /** Those that are `ordered`, or that no unit among the `others` wants or triggers, however indirectly. Pure. */
@@ -97,6 +112,7 @@ export class Aftermath {
   /** What the orders lead to by settings and texts. */
   readonly #reach = new Set<string>();
   readonly #found = new Set<string>();
+  readonly #ofUsers = new Map<string, UserUnit>();
   #window: Window | null = null;
   #reading: Promise<unknown> = Promise.resolve();
   #looking: Promise<unknown> = Promise.resolve();
@@ -107,12 +123,18 @@ export class Aftermath {
     if (!scene.over.aborted) Aftermath.#all.add(this);
     scene.over.addEventListener("abort", () => {
       Aftermath.#all.delete(this);
-      this.#window?.closing.abort();
+      // The member's stop may ask for units of its own.
+      setTimeout(() => this.#window?.closing.abort(), scene.lasts).unref();
     });
   }
 
   get isOpen(): boolean {
     return this.#window !== null || this.#unread.size > 0;
+  }
+
+  /** Those in the managers of users, as of the last look. The order's units may have called there. */
+  get userUnits(): UserUnit[] {
+    return [...this.#ofUsers.values()];
   }
 
   /** Whether the settings and texts of the ordered units name this one. */
@@ -129,7 +151,7 @@ export class Aftermath {
     if (!this.#isFollowing) void this.#keepLooking();
   }
 
-  /** All so far, whether or not they still run. Throws if systemd does not answer. */
+  /** All so far. Some may have ended. Throws if systemd does not answer. */
   async units(): Promise<string[]> {
     const look = this.#looking.then(() => this.#look());
     this.#looking = look.catch(() => {});
@@ -152,6 +174,7 @@ export class Aftermath {
       for (const [text, { order, at }] of [...this.#unread]) {
         if (await this.#mayBeginWork(order.words, at)) this.#open(order, at);
         this.#texts.add(text);
+        if (this.#texts.size > MOST_TEXTS) this.#texts.delete([...this.#texts][0]!);
         this.#unread.delete(text);
       }
     });
@@ -196,7 +219,8 @@ export class Aftermath {
     const isCalling = window.clients.some((pid) => existsSync(`/proc/${pid}`));
     const atWork = await unitsAtWork();
     const isTooLate = age > this.#scene.lasts + LAUNCH_MS;
-    const begun = await this.#begunIn(window, [...atWork.keys(), ...servicesWithProcesses()], isTooLate);
+    const alive = [...atWork.keys(), ...servicesWithProcesses()];
+    const begun = await this.#begunIn(window, alive, isTooLate);
     const units = [
       ...(await this.#ownAmong(begun, new Set(atWork.keys()), window)),
       ...(isTooLate ? [] : this.#sessionsSince(window.from)),
@@ -205,9 +229,14 @@ export class Aftermath {
     if (units.length > 0) window.clients = [];
     const isBusy = [...this.#reach, ...this.#found].some((unit) => atWork.get(unit));
     const goesOn = units.length > 0 || isBusy || age < LAUNCH_MS || (isCalling && !isTooLate);
+    if (!isTooLate && (units.length > 0 || age >= LAUNCH_MS))
+      for (const each of await userUnitsBegunSince(window.from))
+        this.#ofUsers.set(nameOfUserUnit(each), each);
     if (goesOn || window.orderedAt !== orderedAt) return;
     window.closing.abort();
     this.#window = null;
+    for (const known of [this.#reach, this.#found])
+      for (const unit of known) if (!alive.includes(unit)) known.delete(unit);
   }
 
   async #begunIn({ from, older }: Window, units: readonly string[], onlyOrdered: boolean) {
@@ -254,9 +283,13 @@ export class Aftermath {
       ordered.has(basename(cgroup)) || [this.#texts, this.#unread].some((own) => own.has(words.join(" ")));
     const ofMembers = new Set(others.flatMap((each) => each.#orderedAmong(rest)));
     const theirs = rest.length === 0 ? ofMembers : await callers.among(rest, ofMembers, isOwn);
-    // Any program may use the bus, and an instance that is named after a unit only reports on it.
-    const hasCause = (unit: string, { type }: UnitState): boolean =>
-      theirs.has(unit) || type === "dbus" || [...ordered].some((each) => isInstanceFor(each, unit));
+    const reports = await reportsAmong(rest.flatMap(({ unit }) => (unit.includes("@") ? unit : [])));
+    // Any program may use the bus, and `systemctl --machine` needs a bridge to it.
+    const hasCause = (unit: string, { type, command }: UnitState): boolean =>
+      theirs.has(unit) ||
+      reports.includes(unit) ||
+      type === "dbus" ||
+      command.includes("systemd-stdio-bridge");
     const left = new Map([...begun].filter(([unit, state]) => ordered.has(unit) || !hasCause(unit, state)));
     const strangers = new Set(
       [...atWork].filter((unit) => !this.#found.has(unit) && older.get(unit) !== false),

@@ -45,18 +45,23 @@ export function namesToStart(call: readonly string[]): string[] {
 export const makesUnit = ([program = ""]: readonly string[]): boolean => basename(program) === "systemd-run";
 
 /** Whether it may have the system's manager start a unit. Pure. */
-export const isOrder = (call: readonly string[]): boolean => makesUnit(call) || namesToStart(call).length > 0;
+export const isOrder = (call: readonly string[]): boolean =>
+  makesUnit(call) ? !optionsOfRun(call).includes("--user") : namesToStart(call).length > 0;
 
 const WAITS = /^(--(wait|pipe|pty|scope)$|-[qrdG]*[Pt])/;
 const HAS_VALUE =
   /^(-[qrdG]*[upEMH]|--(unit|description|slice|[ug]id|nice|setenv|service-type|working-directory|[\w-]*property))$/;
 
-/** Whether this call of `systemd-run` lasts as long as its program, whose own options do not count. Pure. */
-export function waitsForItsUnit([, ...words]: readonly string[]): boolean {
-  for (let i = 0; words[i]?.startsWith("-"); i += HAS_VALUE.test(words[i]!) ? 2 : 1)
-    if (WAITS.test(words[i]!)) return true;
-  return false;
+/** Those of a call of `systemd-run`, without those of its program. Pure. */
+function optionsOfRun([, ...words]: readonly string[]): string[] {
+  const options: string[] = [];
+  for (let i = 0; words[i]?.startsWith("-"); i += HAS_VALUE.test(words[i]!) ? 2 : 1) options.push(words[i]!);
+  return options;
 }
+
+/** Whether this call of `systemd-run` lasts as long as its program. Pure. */
+export const waitsForItsUnit = (call: readonly string[]): boolean =>
+  optionsOfRun(call).some((each) => WAITS.test(each));
 
 /** Neither a variable nor a template, which would make systemd refuse the whole question. */
 const SPELT_OUT = /^[\w:.\\-]+(@[\w:\\-][\w:.\\-]*)?$/;

@@ -13,37 +13,23 @@ import { messageOf } from "../../../errors.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import type { ServiceSpec } from "../../port.ts";
 import { ResourceError, wrongHere } from "../../resources.ts";
-import { isPopulated, processesIn } from "../cgroup.ts";
 import { standIns, suFolder } from "../resources/path.ts";
-import { hasBootedBy, hasSystemd, systemctl } from "../systemctl.ts";
-import { memberOf, OF_TASK, scopesOf, tagOf } from "../tags.ts";
+import { hasSystemd, systemctl } from "../systemctl.ts";
+import { tagOf } from "../tags.ts";
 import { comesBack, containerStepsAmong, GUEST_PROGRAMS, RESTART_POLICY } from "../unguarded.ts";
 import { monotonicNow, type UnitState } from "../unit.ts";
-import { startsAtBoot } from "../unitstate.ts";
 import { Aftermath, type Order } from "./aftermath.ts";
+import { isOrder, namesToStart, unitsStartedBy, waitsForItsUnit } from "./askedunits.ts";
 import {
-  isOrder,
-  type Needs,
-  namesToStart,
-  needsOf,
-  servicesAskedBy,
-  unitsStartedBy,
-  waitsForItsUnit,
-} from "./askedunits.ts";
-import {
-  asksFor,
   type BegunUnit,
   connectionsOf,
-  isDisabled,
   isMachinesOwn,
   isTrigger,
   refuseUnits,
   STOP_ROUNDS,
-  type UnitRuns,
   unitRuns,
   unitsArmedBy,
   unitsAtWork,
-  unitsMadeSince,
 } from "./begununits.ts";
 import { type Call, UNWATCHED, watchCalls } from "./calls.ts";
 import { engineOf, pathOf } from "./engines.ts";
@@ -55,16 +41,16 @@ import type { LeftWork } from "./leftwork.ts";
 import { CLIENT_FOLDERS, containerNamedBy } from "./namedcontainers.ts";
 import { servicesOrderedBy } from "./supervised.ts";
 import { certainStepsOf, isShell, stepsOf, textsOfCommands } from "./texts.ts";
-import { namesInStep } from "./userunits.ts";
+import { type Look, lookForCall, lookForSteps, lookForUnforeseen, NEWS_MS, STARTS } from "./unitlooks.ts";
+import { namesInStep, stopUserUnits, unneededAmong } from "./userunits.ts";
 
 const SYSTEMCTL = fileURLToPath(new URL("./systemctl.sh", import.meta.url));
 const FIRST_LOOK_MS: Millis = 100;
 const LOOK_MS: Millis = 1000;
-/** How late the news of a call may arrive. */
-const NEWS_MS: Millis = 5000;
 const STOP_MS: Millis = 30_000;
-/** A step that starts something, such as `/bin/systemctl start nginx` or `apache2ctl start`. */
-const STARTS = /\bsystemd-run\s|\s(reload-or-)?(re)?start(\s|$)|\s--now\b/;
+const UNFORESEEN = "unforeseen";
+const BY_TIME =
+  ". Only its time ties that unit to the member; if another program has started it, run leasehold retry";
 
 /** Podman has systemd run a container's health checks and name server. `systemctl.sh` lets them pass too. */
 const OF_PODMAN = / healthcheck run |\/aardvark-dns /;
@@ -92,6 +78,10 @@ const isTask = ({ unit, state }: BegunUnit): boolean =>
   !isTrigger(unit) && state?.type === "oneshot" && !state.exited;
 
 const mayLast = (each: BegunUnit): boolean => !isTask(each) || each.state?.remainsAfterExit === true;
+
+/** A socket or timer of the machine may start it again at any time. */
+const mayReturn = ({ unit, state }: BegunUnit, own: readonly BegunUnit[]): boolean =>
+  !isTrigger(unit) && state?.triggers.some((trigger) => !own.some((each) => each.unit === trigger)) === true;
 
 /** A monitor may also have systemd run a check, and wait for it. */
 const startsLastingWork = (call: readonly string[]): boolean =>
@@ -135,79 +125,6 @@ export interface Watched {
   /** These tasks are at work for it. */
   foundTasks(units: readonly string[]): void;
   warn(text: string): void;
-}
-
-/** Looks for the units of one start. */
-type Look = () => Promise<BegunUnit[]>;
-
-function lookForSteps(
-  { spec, runtimeDirectory }: Watched,
-  steps: readonly string[],
-  before: UnitRuns,
-  beganAt: Millis,
-): Look {
-  const isStrangers = ({ unit, state }: BegunUnit): boolean =>
-    unit.endsWith(".scope") &&
-    !(state && processesIn(state.cgroup).some((pid) => memberOf(runtimeDirectory, pid) === spec.name));
-  const isOwn = (each: BegunUnit): boolean =>
-    !each.isRestart && steps.some((step) => asksFor(step, each)) && !isStrangers(each);
-  return async () => (await unitsMadeSince(before, beganAt)).filter(isOwn);
-}
-
-const isNewWork = ({ runtimeDirectory }: Watched, { unit, isRestart, state }: BegunUnit): boolean =>
-  state !== undefined &&
-  !isRestart &&
-  (state.type !== "oneshot" || isPopulated([state.cgroup, ...scopesOf(runtimeDirectory, OF_TASK + unit)])) &&
-  !isMachinesOwn(unit, state);
-
-/** The servers and triggers that have come with an order, although nothing shows that it leads to them. */
-function lookForUnforeseen(watched: Watched, aftermath: Aftermath, before: UnitRuns, beganAt: Millis): Look {
-  return async () => {
-    const units = (await aftermath.units()).filter((unit) => !aftermath.foresees(unit));
-    const services = units.filter((unit) => unit.endsWith(".service"));
-    const [armed, atWork] = await Promise.all([
-      unitsArmedBy(units.filter(isTrigger), beganAt, before),
-      unitsAtWork(services, before),
-    ]);
-    return [...armed, ...atWork.filter((each) => isNewWork(watched, each))];
-  };
-}
-
-/** As `systemctl.sh`, it lets a command restart a unit that the machine runs anyway. */
-function lookForCall(watched: Watched, call: readonly string[], before: UnitRuns, beganAt: Millis): Look {
-  const calledAt = monotonicNow() - NEWS_MS;
-  const armedFrom = Math.max(calledAt, beganAt);
-  const isStartedByCall = ({ active, startedAt, stoppedAt }: UnitState): boolean =>
-    stoppedAt < beganAt && (startedAt > calledAt || ["inactive", "failed"].includes(active));
-  let hadBooted: boolean | undefined;
-  // A script may ask for a unit that the boot has yet to reach, and a trial may have stopped any other.
-  const isNew = (unit: string, state: UnitState): boolean =>
-    watched.spec.type === "resource"
-      ? !isMachinesOwn(unit, state) || (hadBooted === true && startsAtBoot(state))
-      : isStartedByCall(state);
-  const isOwn = ({ unit, isRestart, state }: BegunUnit): boolean =>
-    state !== undefined && (isDisabled(state) || (!isRestart && isNew(unit, state)));
-  // A task may pull a server in.
-  const isPulledIn = (each: BegunUnit): boolean => isNewWork(watched, each) && isStartedByCall(each.state!);
-  let asked: readonly string[] | undefined;
-  let needs: Needs | undefined;
-  return async () => {
-    if (watched.spec.type === "resource") hadBooted ??= await hasBootedBy(beganAt);
-    asked ??= await servicesAskedBy(call);
-    needs ??= await needsOf(call, armedFrom);
-    const steps = needs.steps.filter((step) => STARTS.test(step));
-    const [own, needed, named, armed] = await Promise.all([
-      unitsAtWork(asked, before),
-      unitsAtWork(needs.services, before),
-      // As by `service nginx start` or `systemd-run`.
-      steps.length === 0 ? [] : lookForSteps(watched, steps, before, beganAt)(),
-      unitsArmedBy(needs.triggers, armedFrom, before),
-    ]);
-    if (armed.length > 0) return armed;
-    const pulled = new Map([...needed, ...named].map((each) => [each.unit, each]));
-    const servers = [...pulled.values()].filter((each) => !asked?.includes(each.unit) && isPulledIn(each));
-    return [...own.filter(isOwn), ...servers];
-  };
 }
 
 interface Texts {
@@ -289,7 +206,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
   const aftermath = new Aftermath({ runtimeDirectory, before, lasts: startTimeout, over: over.signal });
   const follow = (order: Order): void => {
     aftermath.follow(order);
-    add("unforeseen", lookForUnforeseen(watched, aftermath, before, beganAt));
+    add(UNFORESEEN, lookForUnforeseen(watched, aftermath, before, beganAt));
   };
   const isForOwnServer = ownServerTest();
   const tag = tagOf(watched.runtimeDirectory, spec.name);
@@ -365,7 +282,9 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
   const refused: BegunUnit[] = [];
   /** If this daemon ends meanwhile, the next one must not call the member stopped. */
   function refuseAndRecord(units: readonly BegunUnit[]): Promise<string> {
-    const systemUnits = units.flatMap(({ unit }) => (before.has(unit) ? [] : unit));
+    const systemUnits = units.flatMap((each) =>
+      before.has(each.unit) || mayReturn(each, units) ? [] : each.unit,
+    );
     try {
       const refusal = `it has systemd run ${systemUnits.join(", ")}, where no guard ends it with the lease`;
       if (systemUnits.length > 0) watched.leftWork.record(spec.name, { refusal, processes: [], systemUnits });
@@ -373,6 +292,18 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
       watched.warn(`the next daemon would not know of its work outside the guard: ${messageOf(error)}`);
     }
     return refuseUnits(units, STOP_MS, before);
+  }
+  /** The watcher may have missed their call, and their stop may start more. */
+  async function followRefused(units: readonly BegunUnit[]): Promise<void> {
+    const begun = units.filter(({ unit }) => !before.has(unit) && !unit.endsWith(".scope"));
+    if (begun.length === 0) return;
+    const age = monotonicNow() - Math.min(...begun.map(({ state }) => state?.startedAt || monotonicNow()));
+    aftermath.follow({
+      words: ["systemctl", "start", ...begun.map(({ unit }) => unit)],
+      begunAt: bootNow() - age,
+    });
+    // The sweep asks again.
+    await aftermath.units().catch(() => {});
   }
   async function watch(): Promise<string | null> {
     for (let pause = FIRST_LOOK_MS; ; pause = Math.min(2 * pause, LOOK_MS)) {
@@ -394,7 +325,10 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
         const own = found.filter((each) => !isTask(each));
         refused.push(...own);
         // A unit that ran before the command is not Leasehold's to stop.
-        if (own.length > 0) return refuseAndRecord(own);
+        if (own.length > 0) {
+          await followRefused(own);
+          return (await refuseAndRecord(own)) + (text === UNFORESEEN ? BY_TIME : "");
+        }
         // A task can start a server at its end, however late that is.
         if (found.length > 0) entry.until = monotonicNow() + Math.max(startTimeout, NEWS_MS);
         if (monotonicNow() > entry.until && looks.get(text) === entry) looks.delete(text);
@@ -412,8 +346,10 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
       ];
       const names = [...new Set([...found.map(({ unit }) => unit), ...(await aftermath.units())])];
       const atWork = await unitsAtWork([...names, ...connectionsOf(names)], before);
-      const left = atWork.filter((each) => mayLast(each) && !before.has(each.unit));
-      if (left.length === 0) return;
+      const left = atWork.filter(
+        (each) => mayLast(each) && !before.has(each.unit) && !(round > 0 && mayReturn(each, atWork)),
+      );
+      if (left.length === 0) return void (await stopUserUnits(await unneededAmong(aftermath.userUnits)));
       const units = left.map(({ unit }) => unit);
       if (round === STOP_ROUNDS) throw new Error(`${units.join(", ")} does not stop, or begins again`);
       await refuseAndRecord(left);

@@ -7,20 +7,15 @@ import { existsSync } from "node:fs";
 import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
-import { endRemains, isPopulated } from "../cgroup.ts";
-import { hasOwnGuard } from "../reserved.ts";
-import { hasSystemd, isShuttingDown, systemctl } from "../systemctl.ts";
-import { monotonicNow, plainStates, runs, type UnitState, unitStates } from "../unit.ts";
-import { listProperty } from "../unitstate.ts";
+import { isPopulated } from "../cgroup.ts";
+import { hasSystemd } from "../systemctl.ts";
+import { monotonicNow, plainStates, runs, unitStates } from "../unit.ts";
 import { Aftermath } from "./aftermath.ts";
 import { armedAmong, isOrder, makesUnit, namesToStart, needsOf, servicesAskedBy } from "./askedunits.ts";
 import {
   asksFor,
-  connectionsOf,
   isDisabled,
-  isMachinesOwn,
   isTrigger,
-  STOP_ROUNDS,
   serviceOf,
   type UnitRuns,
   unitRuns,
@@ -32,19 +27,11 @@ import { guestServerAskedBy } from "./guests.ts";
 import { LAUNCH_MS } from "./launchedwork.ts";
 import { launcherAskedBy, OF_USERS } from "./launchers.ts";
 import type { Trial } from "./resource.ts";
-import {
-  nameOfUserUnit,
-  namesOrderedBy,
-  stopUserUnits,
-  unneededAmong,
-  userUnitNamed,
-  userUnitsOrdered,
-} from "./userunits.ts";
+import { nameOfUserUnit, namesOrderedBy, userUnitsOrdered } from "./userunits.ts";
 
+const FIRST_LOOK_MS: Millis = 50;
 /** The start time of a process is this coarse. */
 const TICK_MS: Millis = 20;
-/** How long a shutdown waits for a unit's stop to begin. */
-const SHUTDOWN_MS: Millis = 5000;
 
 /** For how long after its start the calls of a monitor's unit count. It may run the work of others, as cron does. */
 const OF_MONITORS_MS: Millis = 60_000;
@@ -59,6 +46,8 @@ export async function requestsNoted(name: string): Promise<void> {
 /** The units that a call has led to so far. It `isOpen` while a task is at work, which may yet leave or start more. */
 interface Found {
   readonly units: readonly string[];
+  /** Those among them that only their time ties to the call. */
+  readonly guessed: readonly string[];
   readonly isOpen: boolean;
   /** Those of its new services, which may give further orders. */
   readonly cgroups: readonly string[];
@@ -92,8 +81,11 @@ async function newUnitsOf(
   const others = [...asked, ...servers, ...armed].filter(
     (unit) => !before.has(unit) || disabled.includes(unit),
   );
+  const ofUsers = aftermath.userUnits.map(nameOfUserUnit);
+  const guessed = others.filter((unit) => ![...asked, ...made].includes(unit) && !aftermath.foresees(unit));
   return {
-    units: [...made, ...others],
+    units: [...made, ...others, ...ofUsers],
+    guessed: [...guessed, ...ofUsers],
     isOpen: aftermath.isOpen || needed.some(([, { type, busy }]) => type === "oneshot" && busy),
     cgroups: needed.flatMap(([unit, { cgroup }]) => (come.includes(unit) ? cgroup : [])),
   };
@@ -117,13 +109,15 @@ async function lookAt(
     newUnitsOf(words, aftermath, before, since),
     client in OF_USERS ? userUnitsOrdered(client, namesOrderedBy(words, ids[0]), begunAt - TICK_MS) : [],
   ]);
+  const named = ofUsers.map(nameOfUserUnit);
   return {
-    units: [...ofSystem.units, ...ofUsers.map(nameOfUserUnit)],
+    units: [...ofSystem.units, ...named],
+    guessed: ofSystem.guessed.filter((unit) => !named.includes(unit)),
     cgroups: ofSystem.cgroups,
     hasArrived:
-      ofSystem.units.length > 0 ||
-      ofUsers.some(({ isAtWork }) => isAtWork) ||
-      !(makesUnit(words) || client in OF_USERS),
+      client in OF_USERS
+        ? ofUsers.some(({ isAtWork }) => isAtWork)
+        : !makesUnit(words) || ofSystem.units.length > 0,
     isOpen: ofSystem.isOpen || ofUsers.some(({ isAtWork, isPassing }) => isAtWork && isPassing),
   };
 }
@@ -137,7 +131,7 @@ export function watchRequests(
   lasts: Millis,
   ofOthers: readonly string[],
   over: AbortSignal,
-  seen: (units: readonly string[]) => void,
+  seen: (units: readonly string[], guessed: readonly string[]) => void,
 ): (spelt: readonly string[]) => void {
   const { name, runtimeDirectory } = caller;
   const before = new Map([...unitRuns()].filter(([unit]) => !ofOthers.includes(unit)));
@@ -158,32 +152,29 @@ export function watchRequests(
     void watchCalls(cgroup, { tag, youth: 0, until: end, listener }, over);
   }
   async function follow(call: Request): Promise<void> {
-    if (!hasSystemd()) return seen([]);
-    for (let goesOn = true; goesOn; ) {
-      await wait(LAUNCH_MS);
+    if (!hasSystemd()) return seen([], []);
+    // A restart of the daemon loses what is not noted yet.
+    for (let goesOn = true, pause = FIRST_LOOK_MS; goesOn; pause = LAUNCH_MS) {
+      await wait(pause);
       // A slow login may keep the client from giving its order.
       const isCalling = existsSync(`/proc/${call.pid}`);
-      const { units, cgroups, hasArrived, isOpen } = await lookAt(call, aftermath, before, since);
-      seen(units);
+      const { units, guessed, cgroups, hasArrived, isOpen } = await lookAt(call, aftermath, before, since);
+      seen(units, guessed);
       for (const cgroup of cgroups) watch(cgroup, 0, Math.min(until, bootNow() + ofUnits));
-      goesOn = (isOpen || (isCalling && !hasArrived)) && !over.aborted && bootNow() < until;
+      const mayGrow = (isOpen || (isCalling && !hasArrived)) && !over.aborted && bootNow() < until;
+      goesOn = mayGrow || pause === FIRST_LOOK_MS;
     }
   }
   /** What fails is tried again, and once more by each stop. */
   function keepNoting(attempt: () => Promise<void>, call?: Request): void {
     if (call !== undefined && hasSystemd() && isOrder(call.words)) aftermath.follow(call);
+    const once = (): Promise<unknown> => attempt().then(() => notes.delete(note));
     const first = async (): Promise<void> => {
-      while (
-        !(await attempt().then(
-          () => notes.delete(note),
-          () => over.aborted,
-        ))
-      )
-        await wait(LAUNCH_MS);
+      await once().catch(() => (over.aborted ? undefined : wait(LAUNCH_MS).then(first)));
     };
     const note = async (): Promise<void> => {
       await tried;
-      if (notes.has(note)) await attempt().then(() => notes.delete(note));
+      if (notes.has(note)) await once();
     };
     notes.add(note);
     const tried = first();
@@ -202,54 +193,4 @@ export function watchRequests(
   return (spelt) => {
     if (spelt.length > 0 && hasSystemd()) keepNoting(() => followSpelt(spelt));
   };
-}
-
-/** The active services and triggers that need or start a unit. */
-export async function usersOf(unit: string): Promise<string[]> {
-  const ties = ["RequiredBy", "BoundBy", "TriggeredBy"];
-  const tied = listProperty(await systemctl(["show", `--property=${ties}`, "--", unit]), ...ties);
-  const users = tied.filter((each) => !each.endsWith(".target"));
-  return users.length === 0
-    ? []
-    : [...(await unitStates(users))].flatMap(([each, { active }]) => (active === "active" ? each : []));
-}
-
-/** Stops those that still run, unless the machine has a use of its own for them. Returns their names. */
-export async function stopLeftUnits(asked: readonly string[], timeout: Millis): Promise<string[]> {
-  const ofUsers = await stopUserUnits(await unneededAmong(asked.flatMap(userUnitNamed)), timeout);
-  const ofSystem = asked.filter((unit) => userUnitNamed(unit).length === 0);
-  const stopped = new Set(ofUsers.map(nameOfUserUnit));
-  for (let round = 0, count = -1; round < STOP_ROUNDS && count < stopped.size; round++) {
-    count = stopped.size;
-    for (const unit of await stopSystemUnits([...ofSystem, ...connectionsOf([...stopped])], timeout))
-      stopped.add(unit);
-  }
-  return [...stopped];
-}
-
-async function stopSystemUnits(asked: readonly string[], timeout: Millis): Promise<string[]> {
-  const others = asked.filter((unit) => !hasOwnGuard(unit));
-  if (others.length === 0) return [];
-  const states = await unitStates(others);
-  const cgroupsOf = (unit: string): string[] => (unit.endsWith(".service") ? [states.get(unit)!.cgroup] : []);
-  const isAtWork = (unit: string, { busy, active }: UnitState): boolean =>
-    busy || !["inactive", "failed"].includes(active) || isPopulated(cgroupsOf(unit));
-  let left = [...states].flatMap(([unit, state]) =>
-    isAtWork(unit, state) && !isMachinesOwn(unit, state) ? unit : [],
-  );
-  const users = new Map(await Promise.all(left.map(async (unit) => [unit, await usersOf(unit)] as const)));
-  // What a spared unit needs is spared too.
-  for (const _ of users)
-    left = left.filter((unit, _, all) => users.get(unit)!.every((each) => all.includes(each)));
-  if (left.length === 0) return [];
-  // At a shutdown, systemd stops some units only after this daemon.
-  if (await isShuttingDown()) {
-    await systemctl(["stop", "--", ...left], SHUTDOWN_MS).catch(() => {});
-    left = [...(await unitStates(left))].flatMap(([unit, { active }]) =>
-      active === "deactivating" ? unit : [],
-    );
-  }
-  if (left.length > 0) await systemctl(["stop", "--", ...left], timeout);
-  await endRemains(left.flatMap(cgroupsOf), timeout);
-  return left;
 }

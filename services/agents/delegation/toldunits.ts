@@ -13,7 +13,7 @@ import { attempt } from "../tags.ts";
 import { plainStates, type UnitState } from "../unit.ts";
 import { unitRuns } from "./begununits.ts";
 import { ask } from "./engines.ts";
-import { usersOf } from "./requests.ts";
+import { usersOf } from "./leftunits.ts";
 import { isLasting, startedUnitsIn, straysAmong } from "./startedunits.ts";
 import { startersOf, withParts } from "./wrappedunits.ts";
 

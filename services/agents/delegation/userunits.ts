@@ -162,6 +162,13 @@ export async function userUnitsOrdered(
   return (await Promise.all(usersWithManager().map(ofUser))).flat();
 }
 
+/** What has begun in any user's manager since `from`, by systemd's clock, and may last. A hung manager is left out. */
+export async function userUnitsBegunSince(from: Millis): Promise<UserUnit[]> {
+  const ofUser = async (uid: number): Promise<UserUnit[]> =>
+    (await workIn(uid, [], [], 1000 * from).catch(() => [])).map(({ unit }) => ({ uid, unit }));
+  return (await Promise.all(usersWithManager().map(ofUser))).flat();
+}
+
 /** The units that this user's manager starts by itself. */
 export async function startedByManager(uid: number): Promise<ReadonlySet<string | undefined>> {
   const all = await statesOf(uid, SHOWN, LOADED);

@@ -15,6 +15,8 @@ export interface ResourceRecord {
   readonly mayHaveUnit?: boolean;
   /** The units that it was seen to start while it had hard proofs. */
   readonly askedUnits?: readonly string[];
+  /** Those among them that may be another's, because only their time ties them to this resource. */
+  readonly guessedUnits?: readonly string[];
   readonly programs?: Programs;
 }
 

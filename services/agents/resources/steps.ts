@@ -11,7 +11,8 @@ import { unitsStartedBy } from "../delegation/askedunits.ts";
 import { bootUnitsOfStart, tryBootUnits } from "../delegation/boottrial.ts";
 import type { Monitors } from "../delegation/command.ts";
 import { watchEnabling } from "../delegation/enabledunits.ts";
-import { requestsNoted, stopLeftUnits, watchRequests } from "../delegation/requests.ts";
+import { stopLeftUnits } from "../delegation/leftunits.ts";
+import { requestsNoted, watchRequests } from "../delegation/requests.ts";
 import { refuse, suspectsOfStart, tryProcesses, trySuspects } from "../delegation/resource.ts";
 import { noteStartedUnits } from "../delegation/startedunits.ts";
 import { callsOfStart } from "../delegation/wrappedunits.ts";
@@ -50,19 +51,31 @@ export const cgroupsOf = ({ home, runtimeDirectory }: StepDeps, name: string): s
   ...scopesOf(runtimeDirectory, name),
 ];
 
+type Noted = Pick<ResourceRecord, "askedUnits" | "guessedUnits">;
+
+const sureAmong = ({ askedUnits = [], guessedUnits = [] }: Noted): string[] =>
+  askedUnits.filter((unit) => !guessedUnits.includes(unit));
+
+function together(a: Noted, b: Noted): Required<Noted> {
+  const [askedUnits, sure] = [
+    [...new Set([a, b].flatMap((each) => each.askedUnits ?? []))],
+    [a, b].flatMap(sureAmong),
+  ];
+  return { askedUnits, guessedUnits: askedUnits.filter((unit) => !sure.includes(unit)) };
+}
+
 /** A unit that several resources have asked for ends with the last. */
 const unitsOfOthers = ({ records }: StepDeps, name: string): string[] =>
   records
     .all()
-    .flatMap(({ spec, phase, askedUnits = [] }) =>
-      spec.name === name || phase === "stopping" ? [] : askedUnits,
+    .flatMap(({ spec, phase, ...noted }) =>
+      spec.name === name || phase === "stopping" ? [] : sureAmong(noted),
     );
 
-function noteRequest({ records }: StepDeps, name: string, units: readonly string[]): void {
+function noteRequest({ records }: StepDeps, name: string, more: Noted): void {
   const record = records.get(name);
   if (record === undefined) return;
-  const askedUnits = [...new Set([...(record.askedUnits ?? []), ...units])];
-  records.put({ ...record, mayHaveUnit: true, askedUnits });
+  records.put({ ...record, mayHaveUnit: true, ...together(record, more) });
 }
 
 /** No monitor enables a unit. With hard proofs, one that it starts ends with the resource (G14). */
@@ -81,8 +94,8 @@ export function watchMonitors(deps: StepDeps, spec: ResourceSpec, { cgroup, over
   const called = (line: string) => noteStartedUnits(deps.runtimeDirectory, name, [line]);
   void watchEnabling({ ...caller, called, cgroups: [cgroup], lasts, repeatsCalls: true }, over);
   if (spec.reliesOnGuard) return;
-  watchRequests(caller, lasts, unitsOfOthers(deps, name), over, (units) => {
-    if (units.length > 0) noteRequest(deps, name, units);
+  watchRequests(caller, lasts, unitsOfOthers(deps, name), over, (askedUnits, guessedUnits) => {
+    if (askedUnits.length > 0) noteRequest(deps, name, { askedUnits, guessedUnits });
   });
 }
 
@@ -94,8 +107,8 @@ export async function startResource(
   earlier: Programs = {},
 ): Promise<void> {
   const { name, startTimeout: timeout, stopTimeout } = spec;
-  let askedUnits: readonly string[] = [];
-  const record = (phase: ResourceRecord["phase"]) => deps.records.put({ spec, marks, phase, askedUnits });
+  let noted: Noted = { askedUnits: [] };
+  const record = (phase: ResourceRecord["phase"]) => deps.records.put({ spec, marks, phase, ...noted });
   const missing = missingAgent(spec);
   if (missing !== null) throw wrongHere(missing);
   const cgroup = join(deps.home, name);
@@ -133,11 +146,11 @@ export async function startResource(
   let mayHaveUnit = false;
   const noteSpelt = spec.reliesOnGuard
     ? null
-    : watchRequests(trial, 2 * timeout, unitsOfOthers(deps, name), cancel, (units) => {
+    : watchRequests(trial, 2 * timeout, unitsOfOthers(deps, name), cancel, (askedUnits, guessedUnits) => {
         mayHaveUnit = true;
         // An agent of storage may bring up a daemon that serves the whole machine.
-        if (!isStorage(spec)) askedUnits = [...new Set([...askedUnits, ...units])];
-        noteRequest(deps, name, askedUnits);
+        if (!isStorage(spec)) noted = together(noted, { askedUnits, guessedUnits });
+        noteRequest(deps, name, noted);
       });
   const judgedStart = async (): Promise<void> => {
     const { units, processes, launcher } = await suspectsOfStart(trial);
@@ -168,7 +181,7 @@ export async function startResource(
     marks,
     phase: "up",
     mayHaveUnit,
-    askedUnits,
+    ...noted,
     programs: { ...earlier, ...programsIn(cgroupsOf(deps, name)) },
   });
 }

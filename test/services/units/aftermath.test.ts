@@ -13,7 +13,8 @@ const hardScript = (start: string) => script(`${start}; ${MARKING[0]}`, MARKING[
 
 async function install(front: string): Promise<void> {
   await machine.run(["install", "/bin/systemctl", UNSEEN]);
-  await write("hidden.service", `[Service]\nExecStart=${WORK}\n`);
+  for (const unit of ["hidden.service", "hidden@.service"])
+    await write(unit, `[Service]\nExecStart=${WORK}\n`);
   await write("hidden.timer", "[Timer]\nOnActiveSec=1ms\nAccuracySec=1ms\n");
   await write("hidden.target", "[Unit]\nWants=hidden.service\n");
   await write("front.service", `[Service]\n${front}\n`);
@@ -26,6 +27,7 @@ for (const [how, front] of [
   ["a task", `Type=oneshot\nExecStart=${UNSEEN} start hidden`],
   ["a task, through a target", `Type=oneshot\nExecStart=${UNSEEN} start --no-block hidden.target`],
   ["a task, through a timer", `Type=oneshot\nExecStart=${UNSEEN} start hidden.timer`],
+  ["a server, under its own name,", `ExecStartPre=${UNSEEN} start hidden@front\nExecStart=sleep 999`],
   ["a slow server", `ExecStartPre=sleep 2\nExecStartPre=${UNSEEN} start hidden\nExecStart=sleep 999`],
 ] as const)
   test(`G14: a server that ${how} starts unseen ends with a script, and with a refused command`, async () => {
@@ -40,15 +42,17 @@ for (const [how, front] of [
     assert.equal((await driver.ask("stop")).value, null);
     const states = await machine.tryRun(["systemctl", "is-active", "front", "hidden", "hidden.timer"]);
     assert.doesNotMatch(states.stdout, /^activ/m);
+    assert.equal(await isRunning(WORK), false, "after the command");
   });
 
 test("G14: with hard proofs, the later call of an ordered server counts as the script's", async () => {
-  const later = "sleep 4; for (1..3) { system qw(systemctl start hidden) } sleep 999";
+  const later = "sleep 4; system qw(systemctl start --wait hidden)";
   await machine.write("/run/later", later);
   await install("ExecStart=perl /run/later");
   const driver = newDriver();
   await driver.ask("start", await hardScript(CALLS.replace("demo", "front")));
-  await until("the server", () => isRunning(WORK));
+  const record = "grep -rqs 'hidden.service' /run/leasehold-test";
+  await until("its note", async () => (await machine.tryRun(["sh", "-c", record])).status === 0);
   assert.equal((await driver.ask("stop")).value, null);
   assert.equal(await isRunning(WORK), false);
 });

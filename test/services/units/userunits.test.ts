@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { has, machine, newDriver, startUserManager, until } from "./machine.ts";
-import { command, isRunning, MARKING, script } from "./members.ts";
+import { CALLS, command, isRunning, MARKING, script } from "./members.ts";
 
 const WORK = "/usr/bin/sleep 3499";
 const MANAGER = "org.freedesktop.systemd1 /org/freedesktop/systemd1 org.freedesktop.systemd1.Manager";
@@ -202,6 +202,21 @@ test("G14: a script that relies on its guard does not stop while its user's task
 });
 
 // These come last, because logind stops a manager soon after the login of `-M`.
+test("G14: a user's service that an ordered server asks for ends with the member", async (t) => {
+  const user = await userManager(t);
+  if (user === null) return;
+  await machine.run(["install", "/bin/systemctl", "/run/unseen"]);
+  const front = `[Service]\nExecStartPre=${user.as} /run/unseen --user start plain\nExecStart=sleep 999\n`;
+  await machine.write("/etc/systemd/system/front.service", front);
+  const [driver, calls, [start, ...rest]] = [newDriver(), CALLS.replace("demo", "front"), MARKING];
+  await driver.ask("start", await script(`${calls}; ${start}`, ...rest, "hard"));
+  assert.equal(await isRunning(WORK), true);
+  assert.deepEqual([(await driver.ask("stop")).value, await isRunning(WORK)], [null, false]);
+  await driver.ask("start", command(`${calls}; sleep 1000`));
+  await until("the refusal", () => driver.exits.length > 0);
+  assert.deepEqual([(await driver.ask("stop")).value, await isRunning(WORK)], [null, false]);
+});
+
 test("G14: with hard proofs, a stop spares another user's service of the same name", async (t) => {
   const [user, other] = [await userManager(t), await userManager(t, "other")];
   if (user === null || other === null) return;

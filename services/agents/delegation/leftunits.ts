@@ -1,0 +1,63 @@
+/** Stops the units that a resource with hard proofs has asked for, and that its own stop has left (G14). */
+
+import type { Millis } from "../../../consensus/core/types.ts";
+import { endRemains, isPopulated } from "../cgroup.ts";
+import { hasOwnGuard } from "../reserved.ts";
+import { isShuttingDown, systemctl } from "../systemctl.ts";
+import { type UnitState, unitStates } from "../unit.ts";
+import { listProperty } from "../unitstate.ts";
+import { connectionsOf, isMachinesOwn, STOP_ROUNDS } from "./begununits.ts";
+import { nameOfUserUnit, stopUserUnits, unneededAmong, userUnitNamed } from "./userunits.ts";
+
+/** How long a shutdown waits for a unit's stop to begin. */
+const SHUTDOWN_MS: Millis = 5000;
+
+/** The active services and triggers that need or start a unit. */
+export async function usersOf(unit: string): Promise<string[]> {
+  const ties = ["RequiredBy", "BoundBy", "TriggeredBy"];
+  const tied = listProperty(await systemctl(["show", `--property=${ties}`, "--", unit]), ...ties);
+  const users = tied.filter((each) => !each.endsWith(".target"));
+  return users.length === 0
+    ? []
+    : [...(await unitStates(users))].flatMap(([each, { active }]) => (active === "active" ? each : []));
+}
+
+/** Stops those that still run, unless the machine has a use of its own for them. Returns their names. */
+export async function stopLeftUnits(asked: readonly string[], timeout: Millis): Promise<string[]> {
+  const ofUsers = await stopUserUnits(await unneededAmong(asked.flatMap(userUnitNamed)), timeout);
+  const ofSystem = asked.filter((unit) => userUnitNamed(unit).length === 0);
+  const stopped = new Set(ofUsers.map(nameOfUserUnit));
+  for (let round = 0, count = -1; round < STOP_ROUNDS && count < stopped.size; round++) {
+    count = stopped.size;
+    for (const unit of await stopSystemUnits([...ofSystem, ...connectionsOf([...stopped])], timeout))
+      stopped.add(unit);
+  }
+  return [...stopped];
+}
+
+async function stopSystemUnits(asked: readonly string[], timeout: Millis): Promise<string[]> {
+  const others = asked.filter((unit) => !hasOwnGuard(unit));
+  if (others.length === 0) return [];
+  const states = await unitStates(others);
+  const cgroupsOf = (unit: string): string[] => (unit.endsWith(".service") ? [states.get(unit)!.cgroup] : []);
+  const isAtWork = (unit: string, { busy, active }: UnitState): boolean =>
+    busy || !["inactive", "failed"].includes(active) || isPopulated(cgroupsOf(unit));
+  let left = [...states].flatMap(([unit, state]) =>
+    isAtWork(unit, state) && !isMachinesOwn(unit, state) ? unit : [],
+  );
+  const users = new Map(await Promise.all(left.map(async (unit) => [unit, await usersOf(unit)] as const)));
+  // What a spared unit needs is spared too.
+  for (const _ of users)
+    left = left.filter((unit, _, all) => users.get(unit)!.every((each) => all.includes(each)));
+  if (left.length === 0) return [];
+  // At a shutdown, systemd stops some units only after this daemon.
+  if (await isShuttingDown()) {
+    await systemctl(["stop", "--", ...left], SHUTDOWN_MS).catch(() => {});
+    left = [...(await unitStates(left))].flatMap(([unit, { active }]) =>
+      active === "deactivating" ? unit : [],
+    );
+  }
+  if (left.length > 0) await systemctl(["stop", "--", ...left], timeout);
+  await endRemains(left.flatMap(cgroupsOf), timeout);
+  return left;
+}
