@@ -3,27 +3,26 @@
  * ways than its settings and texts show, so each one counts that has no other known cause.
  */
 
-import { existsSync, readdirSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
+import { existsSync } from "node:fs";
+import { basename } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
-import { isPopulated } from "../cgroup.ts";
 import { hasOwnGuard } from "../reserved.ts";
-import { systemctl } from "../systemctl.ts";
-import { allScopes, attempt, membersIn, userSlice } from "../tags.ts";
 import { monotonicNow, plainStates, runs, type UnitState } from "../unit.ts";
-import { isInstanceFor, isOfBoot, listProperty, paragraphsOf } from "../unitstate.ts";
+import { isOfBoot } from "../unitstate.ts";
 import { makesUnit, reachOf, waitsForItsUnit } from "./askedunits.ts";
 import { asksFor, type BegunUnit, isLogin, isMachinesOwn, isTransient, type UnitRuns } from "./begununits.ts";
 import type { Call } from "./calls.ts";
+import { followersAmong, possibleCauses, unexplained } from "./causes.ts";
+import { describeDisabled, disableSince, unitsEnabledSince } from "./enabledunits.ts";
 import { LAUNCH_MS } from "./launchedwork.ts";
-import { isOpenedByProgram, loginFactOf, mayBeOpenedFrom } from "./launchers.ts";
+import { mayBeOwnScope, ownSessionsSince, populatedUnits, unitsListed } from "./livingunits.ts";
 import { OtherCallers } from "./othercallers.ts";
 import { nameOfUserUnit, type UserUnit, userUnitsBegunSince } from "./userunits.ts";
 
 /** A target counts only for what it wants. */
-const KINDS = /\.(service|socket|timer|path|target)$/;
+const KINDS = /\.(service|scope|socket|timer|path|target)$/;
 /** Leasehold's own, and Podman's health checks. */
 const HELPERS = /^(leasehold\b|[0-9a-f]{64}\b)/;
 /** A member may make up names without end. */
@@ -40,6 +39,9 @@ export interface Scene {
   /** For how long after an order a unit counts that the order does not lead to by any setting or text. */
   readonly lasts: Millis;
   readonly over: AbortSignal;
+  /** When that start began, by systemd's clock. */
+  readonly since: Millis;
+  warn(text: string): void;
 }
 
 /** From an order until its units have started. The times are by systemd's clock. */
@@ -47,65 +49,19 @@ interface Window {
   readonly from: Millis;
   readonly callers: OtherCallers;
   readonly closing: AbortController;
-  /** Those that run and are not the order's, each with whether it can explain another's start. */
-  readonly older: Map<string, boolean>;
+  /** Those that run and are not the order's. */
+  readonly older: Set<string>;
+  /** The steps of the ordered units' texts. */
+  readonly steps: string[];
   orderedAt: Millis;
   /** Those of calls that have begun nothing so far. */
   clients: number[];
-}
-
-/** Whether each unit that is at work has yet to start or stop. */
-async function unitsAtWork(): Promise<Map<string, boolean>> {
-  const lines = (await systemctl(["list-units", "--plain", "--no-legend", "--full"])).split("\n");
-  const rows = lines.map((line) => line.trim().split(/\s+/));
-  return new Map(
-    rows.flatMap(([unit = "", , active = "failed", sub = ""]) =>
-      active === "failed" ? [] : [[unit, active !== "active" && !sub.startsWith("auto-restart")] as const],
-    ),
-  );
-}
-
-/** Also those that have ended and left a process, by KillMode=. */
-function servicesWithProcesses(slice = dirname(userSlice())): string[] {
-  return attempt(() => readdirSync(slice), []).flatMap((name) => {
-    if (name.endsWith(".slice")) return name === "user.slice" ? [] : servicesWithProcesses(join(slice, name));
-    return name.endsWith(".service") && isPopulated(join(slice, name)) ? name.replace(/^_/, "") : [];
-  });
-}
-
-/** Those that are named after a unit whose failure starts them, as by OnFailure=alert@%n.service. */
-async function reportsAmong(instances: readonly string[]): Promise<string[]> {
-  if (instances.length === 0) return [];
-  const shown = paragraphsOf(
-    instances,
-    await systemctl(["show", "--property=Id,OnFailureOf", "--", ...instances]),
-  );
-  return instances.filter((unit) =>
-    listProperty(shown.get(unit) ?? "", "OnFailureOf").some((failed) => isInstanceFor(failed, unit)),
-  );
-}
-
-type Ties = Pick<UnitState, "wantedBy" | "triggers">;
-
-/** Those that are `ordered`, or that no unit among the `others` wants or triggers, however indirectly. Pure. */
-export function unexplained(
-  begun: ReadonlyMap<string, Ties>,
-  others: ReadonlySet<string>,
-  ordered: ReadonlySet<string>,
-): string[] {
-  let left = [...begun.keys()];
-  const explains = (other: string): boolean => others.has(other) && !left.includes(other);
-  const stays = (unit: string): boolean =>
-    ordered.has(unit) || ![...begun.get(unit)!.wantedBy, ...begun.get(unit)!.triggers].some(explains);
-  while (!left.every(stays)) left = left.filter(stays);
-  return left;
 }
 
 export class Aftermath {
   /** Those of all running members. */
   static readonly #all = new Set<Aftermath>();
   readonly #scene: Scene;
-  readonly #since = monotonicNow();
   /** The times are by systemd's clock. */
   readonly #unread = new Map<string, { readonly order: Order; readonly at: Millis }>();
   readonly #texts = new Set<string>();
@@ -147,7 +103,7 @@ export class Aftermath {
     const age = bootNow() - (order.begunAt ?? Number.NEGATIVE_INFINITY) + TICK_MS;
     const text = order.words.join(" ");
     if (!this.#unread.has(text))
-      this.#unread.set(text, { order, at: Math.max(this.#since, monotonicNow() - age) });
+      this.#unread.set(text, { order, at: Math.max(this.#scene.since, monotonicNow() - age) });
     if (!this.#isFollowing) void this.#keepLooking();
   }
 
@@ -172,7 +128,9 @@ export class Aftermath {
   #read(): Promise<void> {
     const read = this.#reading.then(async () => {
       for (const [text, { order, at }] of [...this.#unread]) {
-        if (await this.#mayBeginWork(order.words, at)) this.#open(order, at);
+        const { units, steps } = await reachOf(order.words, at);
+        for (const unit of units) this.#reach.add(unit);
+        if (await this.#mayBeginWork(order.words, units, at)) this.#open(order, at).steps.push(...steps);
         this.#texts.add(text);
         if (this.#texts.size > MOST_TEXTS) this.#texts.delete([...this.#texts][0]!);
         this.#unread.delete(text);
@@ -183,31 +141,32 @@ export class Aftermath {
   }
 
   /** A monitor may call its task every few seconds. Too many strangers would begin beside all those runs. */
-  async #mayBeginWork(call: readonly string[], at: Millis): Promise<boolean> {
+  async #mayBeginWork(call: readonly string[], units: readonly string[], at: Millis): Promise<boolean> {
     const isFirst = !this.#texts.has(call.join(" "));
-    const units = await reachOf(call, at);
-    for (const unit of units) this.#reach.add(unit);
     if (makesUnit(call)) return isFirst || !waitsForItsUnit(call);
     const outside = units.filter((unit) => !hasOwnGuard(unit));
+    const enabled = await unitsEnabledSince(at);
     return [...(outside.length === 0 ? [] : await plainStates(outside))].some(
       ([unit, state]) =>
         state.loaded &&
-        !isMachinesOwn(unit, state) &&
+        (enabled.includes(unit) || !isMachinesOwn(unit, state)) &&
         !(runs(state) && state.startedAt < at) &&
         (isFirst || state.type !== "oneshot" || state.remainsAfterExit),
     );
   }
 
-  #open({ pid }: Order, at: Millis): void {
-    const { before, over } = this.#scene;
+  #open({ pid }: Order, at: Millis): Window {
+    const { before, over, lasts } = this.#scene;
     if (this.#window === null) {
       const closing = new AbortController();
       const callers = new OtherCallers(before, closing.signal);
-      this.#window = { from: at, callers, closing, older: new Map(), orderedAt: at, clients: [] };
+      this.#window = { from: at, callers, closing, older: new Set(), steps: [], orderedAt: at, clients: [] };
       if (over.aborted) closing.abort();
     }
-    this.#window.orderedAt = monotonicNow();
+    // An earlier daemon may have heard the order long ago.
+    this.#window.orderedAt = monotonicNow() - at > lasts ? at : monotonicNow();
     if (pid !== undefined) this.#window.clients.push(pid);
+    return this.#window;
   }
 
   async #look(): Promise<void> {
@@ -217,14 +176,26 @@ export class Aftermath {
     const { orderedAt } = window;
     const age = monotonicNow() - orderedAt;
     const isCalling = window.clients.some((pid) => existsSync(`/proc/${pid}`));
-    const atWork = await unitsAtWork();
+    const [atWork, populated] = [await unitsListed(), populatedUnits()];
     const isTooLate = age > this.#scene.lasts + LAUNCH_MS;
-    const alive = [...atWork.keys(), ...servicesWithProcesses()];
-    const begun = await this.#begunIn(window, alive, isTooLate);
-    const units = [
-      ...(await this.#ownAmong(begun, new Set(atWork.keys()), window)),
-      ...(isTooLate ? [] : this.#sessionsSince(window.from)),
-    ];
+    const alive = [...atWork.keys(), ...populated.keys()];
+    const { runtimeDirectory } = this.#scene;
+    const enabled = await unitsEnabledSince(window.from);
+    const begun = await this.#begunIn(window, alive, enabled, isTooLate);
+    const own = await this.#ownAmong(begun, [...atWork.keys()], window);
+    const isOwn = (cgroup: string): boolean =>
+      own.includes(basename(cgroup)) || [this.#reach, this.#found].some((each) => each.has(basename(cgroup)));
+    const isWork = (unit: string): boolean =>
+      !unit.endsWith(".scope") ||
+      (populated.has(unit) && mayBeOwnScope(populated.get(unit)!, runtimeDirectory, isOwn));
+    const sessions = isTooLate ? [] : ownSessionsSince(window.from, runtimeDirectory, isOwn);
+    const units = [...own.filter(isWork), ...sessions].filter((unit) => !this.#found.has(unit));
+    const isSpelt = (unit: string): boolean =>
+      window.steps.some((step) => /\benable\b/.test(step) && asksFor(step, { unit, isTransient: false }));
+    await this.#disable(
+      enabled.filter((unit) => own.includes(unit) || this.#found.has(unit) || isSpelt(unit)),
+      window.from,
+    );
     for (const unit of units) this.#found.add(unit);
     if (units.length > 0) window.clients = [];
     const isBusy = [...this.#reach, ...this.#found].some((unit) => atWork.get(unit));
@@ -239,7 +210,17 @@ export class Aftermath {
       for (const unit of known) if (!alive.includes(unit)) known.delete(unit);
   }
 
-  async #begunIn({ from, older }: Window, units: readonly string[], onlyOrdered: boolean) {
+  async #disable(units: readonly string[], from: Millis): Promise<void> {
+    for (const unit of await disableSince(units, from)) this.#scene.warn(describeDisabled(unit));
+  }
+
+  /** The boot is no cause for those that were `enabled` meanwhile. */
+  async #begunIn(
+    { from, older }: Window,
+    units: readonly string[],
+    enabled: readonly string[],
+    onlyOrdered: boolean,
+  ) {
     const isCandidate = (unit: string): boolean =>
       KINDS.test(unit) &&
       (!onlyOrdered || this.#reach.has(unit)) &&
@@ -249,9 +230,11 @@ export class Aftermath {
     const begun = new Map<string, UnitState>();
     for (const [unit, state] of candidates.length === 0 ? [] : await plainStates(candidates)) {
       const isNew = state.startedAt >= from || (state.busy && !runs(state));
-      if (isNew && !isMachinesOwn(unit, state)) begun.set(unit, state);
-      // A target stays active when its services stop, and the next start of it brings them back.
-      else if (runs(state)) older.set(unit, !unit.endsWith(".target") || isMachinesOwn(unit, state));
+      const earlier = enabled.includes(unit)
+        ? { ...state, wantedBy: state.wantedBy.filter((each) => !isOfBoot(each)) }
+        : state;
+      if (isNew && !isMachinesOwn(unit, earlier)) begun.set(unit, earlier);
+      else if (runs(state)) older.add(unit);
     }
     return begun;
   }
@@ -266,8 +249,8 @@ export class Aftermath {
 
   async #ownAmong(
     begun: ReadonlyMap<string, UnitState>,
-    atWork: ReadonlySet<string>,
-    { callers, older }: Window,
+    atWork: readonly string[],
+    { callers, from }: Window,
   ) {
     const all = [...begun].map(([unit, state]) => ({
       unit,
@@ -279,38 +262,28 @@ export class Aftermath {
     const rest = all.filter(({ unit }) => !ordered.has(unit));
     const others = rest.length === 0 ? [] : [...Aftermath.#all].filter((each) => each !== this);
     await Promise.all(others.map((each) => each.#read()));
-    const isOwn = ({ words, cgroup }: Call): boolean =>
-      ordered.has(basename(cgroup)) || [this.#texts, this.#unread].some((own) => own.has(words.join(" ")));
+    const isOwn = ({ words }: Call): boolean =>
+      [this.#texts, this.#unread].some((own) => own.has(words.join(" ")));
+    const mayBeOwn = (unit: string): boolean => ordered.has(unit) || begun.has(unit);
     const ofMembers = new Set(others.flatMap((each) => each.#orderedAmong(rest)));
-    const theirs = rest.length === 0 ? ofMembers : await callers.among(rest, ofMembers, isOwn);
-    const reports = await reportsAmong(rest.flatMap(({ unit }) => (unit.includes("@") ? unit : [])));
+    const theirs = rest.length === 0 ? ofMembers : await callers.among(rest, ofMembers, ordered, isOwn);
+    const followers = await followersAmong(
+      rest.map(({ unit }) => unit),
+      mayBeOwn,
+      from,
+    );
     // Any program may use the bus, and `systemctl --machine` needs a bridge to it.
     const hasCause = (unit: string, { type, command }: UnitState): boolean =>
       theirs.has(unit) ||
-      reports.includes(unit) ||
+      followers.includes(unit) ||
       type === "dbus" ||
       command.includes("systemd-stdio-bridge");
     const left = new Map([...begun].filter(([unit, state]) => ordered.has(unit) || !hasCause(unit, state)));
-    const strangers = new Set(
-      [...atWork].filter((unit) => !this.#found.has(unit) && older.get(unit) !== false),
+    const strangers = await possibleCauses(
+      left,
+      atWork.filter((unit) => !this.#found.has(unit)),
+      from,
     );
     return unexplained(left, strangers, ordered).filter((unit) => !unit.endsWith(".target"));
-  }
-
-  /** A unit's `su -` leaves its daemon in a scope, which outlasts that unit. */
-  #sessionsSince(from: Millis): string[] {
-    const isOwn = (cgroup: string): boolean =>
-      [this.#reach, this.#found].some((units) => units.has(basename(cgroup)));
-    return allScopes()
-      .filter(
-        (scope) =>
-          !this.#found.has(basename(scope)) &&
-          isOpenedByProgram(scope) &&
-          Number(loginFactOf(scope, "MONOTONIC")) / 1000 >= from &&
-          isPopulated(scope) &&
-          membersIn(this.#scene.runtimeDirectory, scope).length === 0 &&
-          mayBeOpenedFrom(scope, isOwn),
-      )
-      .map((scope) => basename(scope));
   }
 }

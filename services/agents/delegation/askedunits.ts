@@ -179,11 +179,11 @@ export async function needsOf(
   return { services: all.filter((unit) => unit.endsWith(".service")), triggers, steps };
 }
 
-/** The services and triggers that a call at `since` leads to, by their settings and texts. */
-export async function reachOf(call: readonly string[], since: Millis): Promise<string[]> {
-  const [asked, { services, triggers }] = await Promise.all([
+/** The services and triggers that a call at `since` leads to, by their settings and by those texts. */
+export async function reachOf(call: readonly string[], since: Millis) {
+  const [asked, { services, triggers, steps }] = await Promise.all([
     servicesAskedBy(call),
     needsOf(call, since, { readsServers: true }),
   ]);
-  return [...new Set([...asked, ...services, ...triggers])];
+  return { units: [...new Set([...asked, ...services, ...triggers])], steps };
 }

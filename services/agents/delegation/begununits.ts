@@ -70,7 +70,10 @@ export interface BegunUnit {
 export const isTransient = (unit: string): boolean => existsSync(join(TRANSIENT, unit));
 
 /** Whether the step asks for the unit. A unit of `systemd-run` is known by its program. Pure. */
-export function asksFor(step: string, { unit, isTransient, state }: BegunUnit): boolean {
+export function asksFor(
+  step: string,
+  { unit, isTransient, state }: Pick<BegunUnit, "unit" | "isTransient"> & Partial<BegunUnit>,
+): boolean {
   const words = step.split(/[\s=]+/).map((word) => basename(word).replace(/\.service$/, ""));
   const name = serviceOf(unit).replace(/\.service$/, "");
   if (!isTransient) return words.some((word) => [name, `${name}ctl`, name.split("@")[0]].includes(word));

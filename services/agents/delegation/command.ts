@@ -203,7 +203,14 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
     news.abort();
   };
   const { runtimeDirectory } = watched;
-  const aftermath = new Aftermath({ runtimeDirectory, before, lasts: startTimeout, over: over.signal });
+  const aftermath = new Aftermath({
+    runtimeDirectory,
+    before,
+    since: beganAt,
+    lasts: startTimeout,
+    over: over.signal,
+    warn: watched.warn,
+  });
   const follow = (order: Order): void => {
     aftermath.follow(order);
     add(UNFORESEEN, lookForUnforeseen(watched, aftermath, before, beganAt));

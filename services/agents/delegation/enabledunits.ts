@@ -10,6 +10,7 @@ import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { hasSystemd, systemctl } from "../systemctl.ts";
+import { monotonicNow, reloadSystemd } from "../unit.ts";
 import { isOfBoot } from "../unitstate.ts";
 import { namesInOrder, namesToStart } from "./askedunits.ts";
 import { type Call, watchCalls } from "./calls.ts";
@@ -61,12 +62,16 @@ async function linksFor(
   return links.filter((link) => has(unitOf(link)) || isBare(unitOf(link)));
 }
 
-/** The links by which the boot starts these units, if they were made since that wall time. */
-async function newLinksOf(names: readonly string[], since: number, top: string): Promise<string[]> {
+async function linksSince(since: number, top: string): Promise<string[]> {
   const folders = (await pathsIn([top])).filter((path) => OF_LINKS.test(path));
   const all = await pathsIn([...folders, ...RUNLEVELS]);
   const made = await Promise.all(all.map((link) => lstat(link).catch(() => null)));
-  const added = all.filter((_, i) => (made[i]?.ctimeMs ?? 0) >= since);
+  return all.filter((_, i) => (made[i]?.ctimeMs ?? 0) >= since);
+}
+
+/** The links by which the boot starts these units, if they were made since that wall time. */
+async function newLinksOf(names: readonly string[], since: number, top: string): Promise<string[]> {
+  const added = await linksSince(since, top);
   const own = await linksFor(names, added, (unit) =>
     top === UNITS ? systemctl(["cat", "--", unit]) : textOfGlobal(unit),
   );
@@ -122,6 +127,22 @@ async function disableAgain(
   return links.map(unitOf);
 }
 
+const wallTimeOf = (time: Millis): number => Date.now() - monotonicNow() + time;
+
+/** Those with a link that is newer than `from`, by systemd's clock. */
+export const unitsEnabledSince = async (from: Millis): Promise<string[]> =>
+  (await linksSince(wallTimeOf(from), UNITS)).map(unitOf);
+
+/** Takes such links of these units away, and returns the units that the boot would have started. */
+export async function disableSince(units: readonly string[], from: Millis): Promise<string[]> {
+  const disabled = units.length === 0 ? [] : await disableAgain([], units, wallTimeOf(from));
+  if (disabled.length > 0) await reloadSystemd();
+  return [...new Set(disabled)];
+}
+
+export const describeDisabled = (unit: string): string =>
+  `it has enabled ${unit}, which is disabled again; enable it yourself if each node may run it`;
+
 function unitsNamedBy(words: readonly string[]): string[] {
   const verb = basename(words[0] ?? "") === "systemctl" ? words.findIndex((word) => ENABLES.test(word)) : -1;
   if (verb >= 0) return words.slice(verb + 1).map((word) => basename(word));
@@ -157,10 +178,7 @@ export async function watchEnabling(member: Enabler, over: AbortSignal): Promise
       const units = await disableAgain(words, names, since);
       if (units.length === 0) continue;
       for (const unit of units) {
-        if (!reported.has(unit))
-          member.warn(
-            `it has enabled ${unit}, which is disabled again; enable it yourself if each node may run it`,
-          );
+        if (!reported.has(unit)) member.warn(describeDisabled(unit));
         reported.add(unit);
       }
       await systemctl(["daemon-reload"]);

@@ -1,8 +1,9 @@
 /** Tells the units that other programs ask for from those that come with a member's order (G14). */
 import { basename } from "node:path";
 import { hasOwnGuard } from "../reserved.ts";
+import { plainStates } from "../unit.ts";
 import { isOrder, reachOf } from "./askedunits.ts";
-import { asksFor, type BegunUnit, type UnitRuns } from "./begununits.ts";
+import { asksFor, type BegunUnit, isMachinesOwn, type UnitRuns } from "./begununits.ts";
 import { ANYWHERE, type Call, watchCalls } from "./calls.ts";
 import { isOpenedByProgram } from "./launchers.ts";
 
@@ -16,31 +17,41 @@ export class OtherCallers {
     this.#before = before;
     const listener = (call: Call): void => {
       const { words, cgroup } = call;
-      if (isOrder(words)) this.#calls.set(`${cgroup} ${words.join(" ")}`, call);
+      if (isOrder(words) || basename(words[0] ?? "") === "run0")
+        this.#calls.set(`${cgroup} ${words.join(" ")}`, call);
     };
     void watchCalls(ANYWHERE, { tag: 0, youth: 0, until: Number.POSITIVE_INFINITY, listener }, over);
   }
 
-  /** A later unit, or a session of `su`, may have come with the order. */
-  #isKnown(cgroup: string): boolean {
+  /** A later unit may have come with the order, unless the machine starts it. So may a scope, or a session of `su`. */
+  async #isKnown(cgroup: string, ordered: ReadonlySet<string>): Promise<boolean> {
     const unit = basename(cgroup);
-    if (unit.endsWith(".service")) return this.#before.has(unit) || hasOwnGuard(unit);
-    return cgroup !== "" && !/\.service\/(?!leasehold\/)/.test(cgroup) && !isOpenedByProgram(cgroup);
+    if (ordered.has(unit) || cgroup === "" || isOpenedByProgram(cgroup)) return false;
+    if (this.#before.has(unit) || hasOwnGuard(unit)) return true;
+    if (!unit.endsWith(".service")) return !/\.service\/(?!leasehold\/)|\/run-[^/]*\.scope$/.test(cgroup);
+    const state = (await plainStates([unit])).get(unit);
+    const isTriggered = state?.triggers.some((each) => !ordered.has(each)) === true;
+    return isTriggered || (state !== undefined && isMachinesOwn(unit, state));
   }
 
   /** Those of the units that others have asked for, also by way of `theirs`. Throws if systemd does not answer. */
   async among(
     units: readonly BegunUnit[],
     theirs: ReadonlySet<string>,
+    ordered: ReadonlySet<string>,
     isOwn: (call: Call) => boolean,
   ): Promise<ReadonlySet<string>> {
     const found = new Set(theirs);
     for (const call of this.#calls.values()) {
-      if (isOwn(call) || !(this.#isKnown(call.cgroup) || found.has(basename(call.cgroup)))) continue;
+      if (isOwn(call) || !(found.has(basename(call.cgroup)) || (await this.#isKnown(call.cgroup, ordered))))
+        continue;
       const text = call.words.join(" ");
-      if (!this.#reach.has(text)) this.#reach.set(text, await reachOf(call.words, 0));
-      const made = units.flatMap((each) => (each.isTransient && asksFor(text, each) ? each.unit : []));
-      for (const unit of [...this.#reach.get(text)!, ...made]) found.add(unit);
+      if (!this.#reach.has(text)) this.#reach.set(text, (await reachOf(call.words, 0)).units);
+      // A newer systemd names such a unit after its client.
+      const made = units.filter(
+        (each) => each.isTransient && (asksFor(text, each) || each.unit.startsWith(`run-p${call.pid}-`)),
+      );
+      for (const unit of [...this.#reach.get(text)!, ...made.map((each) => each.unit)]) found.add(unit);
     }
     return found;
   }

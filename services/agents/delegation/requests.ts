@@ -39,6 +39,8 @@ const OF_MONITORS_MS: Millis = 60_000;
 /** By the member. Each resolves when one of its requests is noted, and throws if systemd does not answer. */
 const unnoted = new Map<string, Set<() => Promise<void>>>();
 
+export const isNoting = (name: string): boolean => (unnoted.get(name)?.size ?? 0) > 0;
+
 export async function requestsNoted(name: string): Promise<void> {
   for (const note of unnoted.get(name) ?? []) await note();
 }
@@ -91,7 +93,7 @@ async function newUnitsOf(
   };
 }
 
-type Request = Pick<Call, "words" | "ids" | "begunAt"> & Partial<Pick<Call, "pid">>;
+type Request = Pick<Call, "words" | "ids" | "begunAt"> & { readonly pid?: number | undefined };
 
 const isRequest = (words: readonly string[]): boolean =>
   isOrder(words) || launcherAskedBy(words.join(" ")) !== undefined || guestServerAskedBy(words) !== null;
@@ -122,23 +124,62 @@ async function lookAt(
   };
 }
 
-/**
- * `seen` gets each request, with the units that it starts. One may come after the start has ended. Returns a function
- * that takes the units which the member's text starts, because the watcher may miss a call.
- */
-export function watchRequests(
-  caller: Pick<Trial, "name" | "cgroup" | "runtimeDirectory"> & { readonly tag: number },
-  lasts: Millis,
-  ofOthers: readonly string[],
+/** What the next daemon must follow if this one ends now. */
+export interface OpenRequests {
+  /** When the watch began, by the boot-time clock. */
+  readonly beganAt: Millis;
+  readonly calls: readonly Request[];
+}
+
+export interface Requester extends Pick<Trial, "name" | "cgroup" | "runtimeDirectory" | "warn"> {
+  readonly tag: number;
+  readonly lasts: Millis;
+  /** The units that other resources have asked for. */
+  readonly ofOthers: readonly string[];
+  /** Gets each request, with the units that it starts. One may come after the start has ended. */
+  seen(units: readonly string[], guessed: readonly string[]): void;
+  /** Gets each change. */
+  open(requests: OpenRequests): void;
+}
+
+/** The runs that are older than `beganAt`, by the boot-time clock. */
+async function runsBefore(beganAt: Millis): Promise<UnitRuns> {
+  const [all, since] = [unitRuns(), monotonicNow() - (bootNow() - beganAt)];
+  const states = all.size === 0 ? null : await plainStates([...all.keys()]);
+  return new Map([...all].filter(([unit]) => (states?.get(unit)?.startedAt ?? 0) < since));
+}
+
+/** Goes on with the watch of an earlier daemon. `spelt` are the units that the text of the start names. */
+export async function resumeRequests(
+  caller: Requester,
+  { beganAt, calls }: OpenRequests,
+  spelt: readonly string[],
   over: AbortSignal,
-  seen: (units: readonly string[], guessed: readonly string[]) => void,
-): (spelt: readonly string[]) => void {
-  const { name, runtimeDirectory } = caller;
-  const before = new Map([...unitRuns()].filter(([unit]) => !ofOthers.includes(unit)));
-  const [since, beganAt] = [monotonicNow(), bootNow()];
+): Promise<void> {
+  const watch = watchRequests(caller, over, beganAt, await runsBefore(beganAt));
+  for (const call of calls) watch.heard(call);
+  watch.spelt(spelt);
+}
+
+export interface RequestWatch {
+  heard(call: Request): void;
+  /** Takes the units which the member's text starts, because the watcher may miss a call. */
+  spelt(units: readonly string[]): void;
+}
+
+export function watchRequests(
+  caller: Requester,
+  over: AbortSignal,
+  beganAt = bootNow(),
+  older = unitRuns(),
+): RequestWatch {
+  const { name, runtimeDirectory, lasts, seen, warn } = caller;
+  const before = new Map([...older].filter(([unit]) => !caller.ofOthers.includes(unit)));
+  const since = monotonicNow() - (bootNow() - beganAt);
   const until = beganAt + lasts;
   const ofUnits = Number.isFinite(lasts) ? lasts : OF_MONITORS_MS;
-  const aftermath = new Aftermath({ runtimeDirectory, before, lasts: ofUnits, over });
+  const aftermath = new Aftermath({ runtimeDirectory, before, since, lasts: ofUnits, over, warn });
+  const open = new Set<Request>();
   const watched = new Set<string>();
   const notes = unnoted.get(name) ?? new Set();
   unnoted.set(name, notes);
@@ -147,13 +188,12 @@ export function watchRequests(
     if (over.aborted || watched.has(cgroup)) return;
     watched.add(cgroup);
     const listener = (call: Call): void => {
-      if (isRequest(call.words) && bootNow() <= end) keepNoting(() => follow(call), call);
+      if (isRequest(call.words) && bootNow() <= end) heard(call);
     };
     void watchCalls(cgroup, { tag, youth: 0, until: end, listener }, over);
   }
   async function follow(call: Request): Promise<void> {
     if (!hasSystemd()) return seen([], []);
-    // A restart of the daemon loses what is not noted yet.
     for (let goesOn = true, pause = FIRST_LOOK_MS; goesOn; pause = LAUNCH_MS) {
       await wait(pause);
       // A slow login may keep the client from giving its order.
@@ -165,9 +205,18 @@ export function watchRequests(
       goesOn = mayGrow || pause === FIRST_LOOK_MS;
     }
   }
+  function heard({ words, ids, begunAt, pid }: Request): void {
+    const call = { words, ids, begunAt, pid };
+    if (hasSystemd() && isOrder(words)) aftermath.follow(call);
+    keepNoting(async () => {
+      caller.open({ beganAt, calls: [...open.add(call)] });
+      await follow(call);
+      open.delete(call);
+      caller.open({ beganAt, calls: [...open] });
+    });
+  }
   /** What fails is tried again, and once more by each stop. */
-  function keepNoting(attempt: () => Promise<void>, call?: Request): void {
-    if (call !== undefined && hasSystemd() && isOrder(call.words)) aftermath.follow(call);
+  function keepNoting(attempt: () => Promise<void>): void {
     const once = (): Promise<unknown> => attempt().then(() => notes.delete(note));
     const first = async (): Promise<void> => {
       await once().catch(() => (over.aborted ? undefined : wait(LAUNCH_MS).then(first)));
@@ -185,12 +234,13 @@ export function watchRequests(
     );
     if (begun.length === 0) return;
     const begunAt = beganAt + Math.min(...begun.map(([, { startedAt }]) => startedAt)) - since;
-    const call = { words: ["systemctl", "start", ...begun.map(([unit]) => unit)], ids: [], begunAt };
-    aftermath.follow(call);
-    await follow(call);
+    heard({ words: ["systemctl", "start", ...begun.map(([unit]) => unit)], ids: [], begunAt });
   }
   watch(caller.cgroup, caller.tag, until);
-  return (spelt) => {
-    if (spelt.length > 0 && hasSystemd()) keepNoting(() => followSpelt(spelt));
+  return {
+    heard,
+    spelt(units) {
+      if (units.length > 0 && hasSystemd()) keepNoting(() => followSpelt(units));
+    },
   };
 }

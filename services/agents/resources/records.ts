@@ -2,6 +2,7 @@
 import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ResourceSpec } from "../../port.ts";
+import type { OpenRequests } from "../delegation/requests.ts";
 import type { Programs } from "./strays.ts";
 
 export interface ResourceRecord {
@@ -17,6 +18,8 @@ export interface ResourceRecord {
   readonly askedUnits?: readonly string[];
   /** Those among them that may be another's, because only their time ties them to this resource. */
   readonly guessedUnits?: readonly string[];
+  /** Those of which not all units are known yet. Without calls, the start may have made one that nobody has heard. */
+  readonly openRequests?: OpenRequests | undefined;
   readonly programs?: Programs;
 }
 

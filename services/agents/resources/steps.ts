@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
+import { bootNow } from "../../../network/kernel/clock.ts";
 import { isStorage, mountedNameOf } from "../../disknames.ts";
 import type { ResourceSpec } from "../../port.ts";
 import { causeOf, isLasting, ResourceError, wrongHere } from "../../resources.ts";
@@ -12,10 +13,9 @@ import { bootUnitsOfStart, tryBootUnits } from "../delegation/boottrial.ts";
 import type { Monitors } from "../delegation/command.ts";
 import { watchEnabling } from "../delegation/enabledunits.ts";
 import { stopLeftUnits } from "../delegation/leftunits.ts";
-import { requestsNoted, watchRequests } from "../delegation/requests.ts";
+import { isNoting, type Requester, requestsNoted, watchRequests } from "../delegation/requests.ts";
 import { refuse, suspectsOfStart, tryProcesses, trySuspects } from "../delegation/resource.ts";
 import { noteStartedUnits } from "../delegation/startedunits.ts";
-import { callsOfStart } from "../delegation/wrappedunits.ts";
 import { groupOf } from "../files.ts";
 import { bootId } from "../storage/kernelfiles.ts";
 import type { MountPoints } from "../storage/mountpoints.ts";
@@ -23,7 +23,8 @@ import { notedMount } from "../storage/ownmount.ts";
 import { thaw } from "../storage/preparations.ts";
 import { emptyMember, scopesOf, tagOf } from "../tags.ts";
 import { type Health, works } from "./agent.ts";
-import { agentOf, mayWrapUnits, missingAgent, programOf } from "./kinds.ts";
+import { callsOfScript, requesterOf, resumeNotes, unitsOfOthers } from "./askednotes.ts";
+import { agentOf, mayWrapUnits, missingAgent } from "./kinds.ts";
 import { lsbProgram } from "./lsb.ts";
 import { hasLeftovers, type OperationDeps, operate } from "./operations.ts";
 import type { ResourceRecord, ResourceRecords } from "./records.ts";
@@ -51,41 +52,12 @@ export const cgroupsOf = ({ home, runtimeDirectory }: StepDeps, name: string): s
   ...scopesOf(runtimeDirectory, name),
 ];
 
-type Noted = Pick<ResourceRecord, "askedUnits" | "guessedUnits">;
-
-const sureAmong = ({ askedUnits = [], guessedUnits = [] }: Noted): string[] =>
-  askedUnits.filter((unit) => !guessedUnits.includes(unit));
-
-function together(a: Noted, b: Noted): Required<Noted> {
-  const [askedUnits, sure] = [
-    [...new Set([a, b].flatMap((each) => each.askedUnits ?? []))],
-    [a, b].flatMap(sureAmong),
-  ];
-  return { askedUnits, guessedUnits: askedUnits.filter((unit) => !sure.includes(unit)) };
-}
-
-/** A unit that several resources have asked for ends with the last. */
-const unitsOfOthers = ({ records }: StepDeps, name: string): string[] =>
-  records
-    .all()
-    .flatMap(({ spec, phase, ...noted }) =>
-      spec.name === name || phase === "stopping" ? [] : sureAmong(noted),
-    );
-
-function noteRequest({ records }: StepDeps, name: string, more: Noted): void {
-  const record = records.get(name);
-  if (record === undefined) return;
-  records.put({ ...record, mayHaveUnit: true, ...together(record, more) });
-}
-
 /** No monitor enables a unit. With hard proofs, one that it starts ends with the resource (G14). */
 export function watchMonitors(deps: StepDeps, spec: ResourceSpec, { cgroup, over }: Monitors): void {
   if (isStorage(spec)) return;
   const { name } = spec;
-  const { runtimeDirectory } = deps;
   const caller = {
     name,
-    runtimeDirectory,
     cgroup,
     tag: 0,
     warn: (text: string) => deps.onTrouble(name, text),
@@ -94,9 +66,15 @@ export function watchMonitors(deps: StepDeps, spec: ResourceSpec, { cgroup, over
   const called = (line: string) => noteStartedUnits(deps.runtimeDirectory, name, [line]);
   void watchEnabling({ ...caller, called, cgroups: [cgroup], lasts, repeatsCalls: true }, over);
   if (spec.reliesOnGuard) return;
-  watchRequests(caller, lasts, unitsOfOthers(deps, name), over, (askedUnits, guessedUnits) => {
-    if (askedUnits.length > 0) noteRequest(deps, name, { askedUnits, guessedUnits });
-  });
+  const requester = requesterOf(deps, spec);
+  const seen: Requester["seen"] = (units, guessed) => {
+    if (units.length > 0) requester.seen(units, guessed);
+  };
+  watchRequests({ ...requester, cgroup, tag: 0, lasts, seen }, over);
+  if (!isNoting(name))
+    resumeNotes(deps, name, over).catch((error) =>
+      caller.warn(`its stop will ask systemd again: ${messageOf(error)}`),
+    );
 }
 
 /** `earlier`: what its last run had. A start by hand may have won against this one, which then starts nothing. */
@@ -107,8 +85,10 @@ export async function startResource(
   earlier: Programs = {},
 ): Promise<void> {
   const { name, startTimeout: timeout, stopTimeout } = spec;
-  let noted: Noted = { askedUnits: [] };
-  const record = (phase: ResourceRecord["phase"]) => deps.records.put({ spec, marks, phase, ...noted });
+  const openRequests = spec.reliesOnGuard ? undefined : { beganAt: bootNow(), calls: [] };
+  // The stop before this start has removed the last record.
+  const record = (phase: ResourceRecord["phase"]) =>
+    deps.records.put({ openRequests, ...deps.records.get(name), spec, marks, phase });
   const missing = missingAgent(spec);
   if (missing !== null) throw wrongHere(missing);
   const cgroup = join(deps.home, name);
@@ -144,14 +124,7 @@ export async function startResource(
     warn: (text: string) => deps.onTrouble(name, text),
   };
   let mayHaveUnit = false;
-  const noteSpelt = spec.reliesOnGuard
-    ? null
-    : watchRequests(trial, 2 * timeout, unitsOfOthers(deps, name), cancel, (askedUnits, guessedUnits) => {
-        mayHaveUnit = true;
-        // An agent of storage may bring up a daemon that serves the whole machine.
-        if (!isStorage(spec)) noted = together(noted, { askedUnits, guessedUnits });
-        noteRequest(deps, name, noted);
-      });
+  const requests = spec.reliesOnGuard ? null : watchRequests(requesterOf(deps, spec), cancel);
   const judgedStart = async (): Promise<void> => {
     const { units, processes, launcher } = await suspectsOfStart(trial);
     if (spec.reliesOnGuard) {
@@ -165,10 +138,9 @@ export async function startResource(
   try {
     if (mayWrapUnits(spec)) {
       await tryBootUnits(trial, await bootUnitsOfStart(trial, judgedStart));
-      // Without an answer of systemd, the calls themselves remain.
-      const calls = await callsOfStart([[programOf(spec), "start"]]).catch(() => []);
+      const calls = await callsOfScript(spec);
       noteStartedUnits(deps.runtimeDirectory, name, calls);
-      noteSpelt?.(unitsStartedBy(calls));
+      requests?.spelt(unitsStartedBy(calls));
     } else await judgedStart();
   } catch (error) {
     if (deps.records.get(name) !== undefined && isLasting(causeOf(error))) record("refused");
@@ -176,12 +148,14 @@ export async function startResource(
     if (causeOf(error) === "found-active") new Sightings(deps.runtimeDirectory, bootId()).add(spec);
     throw error;
   }
+  const noted = deps.records.get(name);
   deps.records.put({
+    ...noted,
     spec,
     marks,
     phase: "up",
-    mayHaveUnit,
-    ...noted,
+    mayHaveUnit: mayHaveUnit || noted?.mayHaveUnit === true,
+    openRequests: noted?.openRequests?.calls.length ? noted.openRequests : undefined,
     programs: { ...earlier, ...programsIn(cgroupsOf(deps, name)) },
   });
 }
@@ -263,6 +237,9 @@ export async function stopResource(deps: StepDeps, name: string, timeout: Millis
   // A start that still runs, also one of an earlier daemon, could undo the stop.
   else if (phase !== "stopping") await killProcesses();
   const request = { name, action: "stop", timeout: timeout || spec.stopTimeout, marks } as const;
+  // Its stop may start units of its own, and must run even if systemd gives no answer.
+  const resumed = resumeNotes(deps, name, AbortSignal.abort());
+  await resumed.catch(() => {});
   // A monitor that writes to a frozen file system would keep the stop from beginning.
   if (hasLeftovers(deps, name)) await thawMount(deps, record);
   const failure = await operate(deps, request, agentOf(spec).stop).then(
@@ -280,10 +257,11 @@ export async function stopResource(deps: StepDeps, name: string, timeout: Millis
   if (health.state !== "stopped" && !cannotSay)
     throw new Error(`it is still there after its stop: ${health.why}`);
   if (spec.onlyProcesses) await killProcesses();
+  await resumed;
   await requestsNoted(name);
   const asked = deps.records
     .get(name)
-    ?.askedUnits?.filter((unit) => !unitsOfOthers(deps, name).includes(unit));
+    ?.askedUnits?.filter((unit) => !unitsOfOthers(deps.records, name).includes(unit));
   for (const unit of await stopLeftUnits(asked ?? [], request.timeout))
     deps.onTrouble(
       name,

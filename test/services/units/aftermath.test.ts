@@ -1,7 +1,7 @@
 /** A unit that begins with a member's order counts, although no setting or text shows why it has begun (G14). */
 import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
-import { unexplained } from "../../../services/agents/delegation/aftermath.ts";
+import { unexplained } from "../../../services/agents/delegation/causes.ts";
 import { machine, newDriver, until } from "./machine.ts";
 import { CALLS, command, hasLogind, isRunning, MARKING, script } from "./members.ts";
 
@@ -14,11 +14,13 @@ const hardScript = (start: string) => script(`${start}; ${MARKING[0]}`, MARKING[
 async function install(front: string): Promise<void> {
   await machine.run(["install", "/bin/systemctl", UNSEEN]);
   for (const unit of ["hidden.service", "hidden@.service"])
-    await write(unit, `[Service]\nExecStart=${WORK}\n`);
+    await write(unit, `[Service]\nExecStart=${WORK}\n[Install]\nWantedBy=multi-user.target\n`);
+  await write("idle.service", "[Unit]\nWants=hidden.service\n[Service]\nExecStart=sleep 998\n");
   await write("hidden.timer", "[Timer]\nOnActiveSec=1ms\nAccuracySec=1ms\n");
   await write("hidden.target", "[Unit]\nWants=hidden.service\n");
   await write("front.service", `[Service]\n${front}\n`);
-  await machine.run(["systemctl", "daemon-reload"]);
+  // What an older unit merely wants, it does not start again.
+  await machine.run(["sh", "-c", "systemctl daemon-reload; systemctl start idle; systemctl stop hidden"]);
 }
 
 afterEach(() => machine.tryRun(["systemctl", "stop", "front", "hidden.timer", "hidden"]));
@@ -28,6 +30,11 @@ for (const [how, front] of [
   ["a task, through a target", `Type=oneshot\nExecStart=${UNSEEN} start --no-block hidden.target`],
   ["a task, through a timer", `Type=oneshot\nExecStart=${UNSEEN} start hidden.timer`],
   ["a server, under its own name,", `ExecStartPre=${UNSEEN} start hidden@front\nExecStart=sleep 999`],
+  ["a server enables and", `ExecStartPre=${UNSEEN} enable --now hidden\nExecStart=sleep 999`],
+  [
+    "a server, in a scope,",
+    `ExecStartPre=sh -c "systemd-run --scope env ${WORK} & sleep 1"\nExecStart=sleep 999`,
+  ],
   ["a slow server", `ExecStartPre=sleep 2\nExecStartPre=${UNSEEN} start hidden\nExecStart=sleep 999`],
 ] as const)
   test(`G14: a server that ${how} starts unseen ends with a script, and with a refused command`, async () => {
@@ -43,6 +50,7 @@ for (const [how, front] of [
     const states = await machine.tryRun(["systemctl", "is-active", "front", "hidden", "hidden.timer"]);
     assert.doesNotMatch(states.stdout, /^activ/m);
     assert.equal(await isRunning(WORK), false, "after the command");
+    assert.equal((await machine.tryRun(["systemctl", "is-enabled", "hidden"])).stdout, "disabled\n");
   });
 
 test("G14: with hard proofs, the later call of an ordered server counts as the script's", async () => {
@@ -54,6 +62,16 @@ test("G14: with hard proofs, the later call of an ordered server counts as the s
   const record = "grep -rqs 'hidden.service' /run/leasehold-test";
   await until("its note", async () => (await machine.tryRun(["sh", "-c", record])).status === 0);
   assert.equal((await driver.ask("stop")).value, null);
+  assert.equal(await isRunning(WORK), false);
+});
+
+test("G14: with hard proofs, the next daemon follows an order that was under way", async () => {
+  await install(`Type=oneshot\nRemainAfterExit=yes\nExecStart=sh -c "sleep 3; ${UNSEEN} start hidden"`);
+  const [first, script] = [newDriver(), await hardScript(CALLS.replace("demo", "--no-block front"))];
+  await first.ask("start", script);
+  await machine.run(["pkill", "-KILL", "-f", "unitdriver"]);
+  await until("the server", () => isRunning(WORK));
+  assert.equal((await newDriver().ask("stop")).value, null);
   assert.equal(await isRunning(WORK), false);
 });
 
@@ -81,11 +99,13 @@ test("a unit that another program or the machine starts meanwhile outlasts the s
   await install(`Type=oneshot\nExecStart=sh -c ": >/run/begun; sleep 6"`);
   // Its call lasts as long as its start, so no load hides that.
   await write("strange.service", "[Service]\nExecStartPre=sleep 2\nExecStart=sleep 3492\n");
-  await write("timed.service", "[Service]\nExecStart=sleep 3493\n");
-  await write("timed.path", "[Path]\nPathExists=/run/begun\n");
+  await write("timed.service", "[Unit]\nOnSuccess=next.service\n[Service]\nExecStart=true\n");
+  await write("next.service", "[Service]\nExecStart=sleep 3493\n");
+  await write("timed.path", "[Path]\nPathChanged=/run/begun\n");
+  await machine.run(["rm", "-f", "/run/begun"]);
   const ofPuppet = "until [ -e /run/begun ]; do sleep 0.1; done; sleep 2; systemctl start strange";
   await machine.run(["sh", "-c", `systemctl start timed.path; systemd-run -u puppet sh -c '${ofPuppet}'`]);
-  t.after(() => machine.run(["systemctl", "stop", "strange", "timed.path", "timed"]));
+  t.after(() => machine.run(["systemctl", "stop", "strange", "timed.path", "next"]));
   const driver = newDriver();
   await driver.ask("start", await hardScript("systemctl start front"));
   assert.equal((await driver.ask("stop")).value, null);

@@ -137,7 +137,8 @@ test("G14: such a unit runs on while another unit requires it", async () => {
   await machine.run(["systemctl", "disable", "demo"]);
   const [driver, [start, ...rest]] = [newDriver(), MARKING];
   await driver.ask("start", await script(`${start}; ${CALLS}`, ...rest, "hard"));
-  await machine.run(["systemd-run", "-p", "Requires=demo.service", "sleep", "100"]);
+  // The call lasts as long as that start, so no load hides whose it is.
+  await machine.run(["systemd-run", "-pRequires=demo.service", "-pExecStartPre=sleep 2", "sleep", "100"]);
   await driver.ask("stop");
   assert.equal(await property("ActiveState"), "active");
 });

@@ -1,0 +1,61 @@
+/** The causes that systemd shows for a unit's start. A unit without one may have come with a member's order (G14). */
+import type { Millis } from "../../../consensus/core/types.ts";
+import { systemctl } from "../systemctl.ts";
+import { plainStates, type UnitState } from "../unit.ts";
+import { isInstanceFor, isOfBoot, listProperty, paragraphsOf } from "../unitstate.ts";
+import { isMachinesOwn } from "./begununits.ts";
+
+type Ties = Pick<UnitState, "wantedBy" | "triggers">;
+
+/** Those that are `ordered`, or that no unit among the `others` wants or triggers, however indirectly. Pure. */
+export function unexplained(
+  begun: ReadonlyMap<string, Ties>,
+  others: ReadonlySet<string>,
+  ordered: ReadonlySet<string>,
+): string[] {
+  let left = [...begun.keys()];
+  const explains = (other: string): boolean => others.has(other) && !left.includes(other);
+  const stays = (unit: string): boolean =>
+    ordered.has(unit) || ![...begun.get(unit)!.wantedBy, ...begun.get(unit)!.triggers].some(explains);
+  while (!left.every(stays)) left = left.filter(stays);
+  return left;
+}
+
+/**
+ * Those of the units at work that may have brought up one of the `begun` since `from`. A unit's Wants= starts nothing
+ * once that unit runs, but the boot starts what a unit of the boot wants.
+ */
+export async function possibleCauses(
+  begun: ReadonlyMap<string, Ties>,
+  atWork: readonly string[],
+  from: Millis,
+): Promise<Set<string>> {
+  const tied = (list: keyof Ties): string[] =>
+    atWork.filter((unit) => [...begun.values()].some((ties) => ties[list].includes(unit)));
+  const wanting = tied("wantedBy");
+  const acting = [...(wanting.length === 0 ? [] : await plainStates(wanting))].flatMap(([unit, state]) =>
+    state.busy || state.startedAt >= from || isOfBoot(unit) || isMachinesOwn(unit, state) ? unit : [],
+  );
+  return new Set([...acting, ...tied("triggers")]);
+}
+
+/** Those that follow the end of a stranger's run since `from`, or report a failure as by OnFailure=alert@%n.service. */
+export async function followersAmong(
+  units: readonly string[],
+  isOwn: (unit: string) => boolean,
+  from: Millis,
+): Promise<string[]> {
+  if (units.length === 0) return [];
+  const output = await systemctl(["show", "--property=Id,OnFailureOf,OnSuccessOf", "--", ...units]);
+  const shown = paragraphsOf(units, output);
+  const ahead = (unit: string, ...lists: string[]): string[] => listProperty(shown.get(unit) ?? "", ...lists);
+  const strangers = units
+    .flatMap((unit) => ahead(unit, "OnFailureOf", "OnSuccessOf"))
+    .filter((each) => !isOwn(each));
+  const states = strangers.length === 0 ? null : await plainStates([...new Set(strangers)]);
+  return units.filter(
+    (unit) =>
+      ahead(unit, "OnFailureOf").some((failed) => isInstanceFor(failed, unit)) ||
+      ahead(unit, "OnFailureOf", "OnSuccessOf").some((each) => (states?.get(each)?.mainEndedAt ?? 0) >= from),
+  );
+}

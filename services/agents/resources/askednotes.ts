@@ -1,0 +1,76 @@
+/** Keeps in a resource's record what it has asked of systemd while it had hard proofs (G14). */
+import { join } from "node:path";
+import { isStorage } from "../../disknames.ts";
+import type { ResourceSpec } from "../../port.ts";
+import { unitsStartedBy } from "../delegation/askedunits.ts";
+import { isNoting, type Requester, resumeRequests } from "../delegation/requests.ts";
+import { callsOfStart } from "../delegation/wrappedunits.ts";
+import { hasSystemd } from "../systemctl.ts";
+import { tagOf } from "../tags.ts";
+import { mayWrapUnits, programOf } from "./kinds.ts";
+import type { OperationDeps } from "./operations.ts";
+import type { ResourceRecord, ResourceRecords } from "./records.ts";
+
+type Deps = OperationDeps & { readonly records: ResourceRecords };
+
+type Noted = Pick<ResourceRecord, "askedUnits" | "guessedUnits">;
+
+const sureAmong = ({ askedUnits = [], guessedUnits = [] }: Noted): string[] =>
+  askedUnits.filter((unit) => !guessedUnits.includes(unit));
+
+function together(a: Noted, b: Noted): Required<Noted> {
+  const [askedUnits, sure] = [
+    [...new Set([a, b].flatMap((each) => each.askedUnits ?? []))],
+    [a, b].flatMap(sureAmong),
+  ];
+  return { askedUnits, guessedUnits: askedUnits.filter((unit) => !sure.includes(unit)) };
+}
+
+/** A unit that several resources have asked for ends with the last. */
+export const unitsOfOthers = (records: ResourceRecords, name: string): string[] =>
+  records
+    .all()
+    .flatMap(({ spec, phase, ...noted }) =>
+      spec.name === name || phase === "stopping" ? [] : sureAmong(noted),
+    );
+
+/** For the calls of its start, and of the daemons that this leaves. */
+export function requesterOf(deps: Deps, spec: ResourceSpec): Requester {
+  const { records, runtimeDirectory } = deps;
+  const { name } = spec;
+  const amend = (change: (record: ResourceRecord) => Partial<ResourceRecord>): void => {
+    const record = records.get(name);
+    if (record !== undefined) records.put({ ...record, ...change(record) });
+  };
+  return {
+    name,
+    runtimeDirectory,
+    cgroup: join(deps.home, name),
+    tag: tagOf(runtimeDirectory, name),
+    lasts: 2 * spec.startTimeout,
+    ofOthers: unitsOfOthers(records, name),
+    warn: (text) => deps.onTrouble(name, text),
+    seen(askedUnits, guessedUnits) {
+      // An agent of storage may bring up a daemon that serves the whole machine.
+      const more = isStorage(spec) ? {} : { askedUnits, guessedUnits };
+      amend((record) => ({ mayHaveUnit: true, ...together(record, more) }));
+    },
+    open: (requests) =>
+      amend(({ phase }) => ({
+        openRequests: requests.calls.length > 0 || phase === "starting" ? requests : undefined,
+      })),
+  };
+}
+
+/** Without an answer of systemd, none. */
+export const callsOfScript = async (spec: ResourceSpec): Promise<string[]> =>
+  mayWrapUnits(spec) ? callsOfStart([[programOf(spec), "start"]]).catch(() => []) : [];
+
+/** After a start that has failed, or a restart of the daemon. Throws if systemd does not answer. */
+export async function resumeNotes(deps: Deps, name: string, over: AbortSignal): Promise<void> {
+  const { spec, openRequests } = deps.records.get(name) ?? {};
+  if (spec === undefined || openRequests === undefined || isStorage(spec) || !hasSystemd()) return;
+  const calls = isNoting(name) ? [] : openRequests.calls;
+  const spelt = unitsStartedBy(await callsOfScript(spec));
+  await resumeRequests(requesterOf(deps, spec), { ...openRequests, calls }, spelt, over);
+}
