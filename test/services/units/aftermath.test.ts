@@ -127,14 +127,25 @@ test("G14: the stop of a refused member fails while its unit does not stop", asy
   assert.equal((await driver.ask("stop")).value, null);
 });
 
-test("G14: with hard proofs, a daemon that an ordered unit leaves in a login session ends too", async (t) => {
+test("G14: with hard proofs, an ordered unit's login session ends, also beside another group's start", async (t) => {
   if (!(await hasLogind())) return t.skip("no logind");
-  await install(`Type=oneshot\nRemainAfterExit=yes\nExecStart=su - -c "setsid -f ${WORK}"`);
-  const driver = newDriver();
-  await driver.ask("start", await hardScript("c=$(echo front); systemctl start $c; sleep 2"));
+  await install(`Type=oneshot\nRemainAfterExit=yes\nExecStart=sh -c 'sleep 1; su - -c "setsid -f ${WORK}"'`);
+  await write("slow.service", "[Service]\nExecStartPre=sleep 4\nExecStart=sleep 3494\n");
+  const { spec } = await script(
+    "systemctl start slow; : >/run/two",
+    "rm /run/two",
+    "[ -e /run/two ]",
+    "hard",
+  );
+  await machine.run(["cp", "/etc/init.d/thing", "/etc/init.d/other"]);
+  const other = { name: "other.unit", spec: { ...spec, name: "other.unit", subject: "other" } };
+  const [driver, own] = [newDriver(), await hardScript("c=$(echo front); systemctl start $c")];
+  await Promise.all([driver.ask("start", own), driver.ask("start", other)]);
   assert.equal(await isRunning(WORK), true);
   assert.equal((await driver.ask("stop")).value, null);
-  assert.equal(await isRunning(WORK), false);
+  assert.deepEqual([await isRunning(WORK), await isRunning("sleep 3494")], [false, true]);
+  assert.equal((await driver.ask("stop", other)).value, null);
+  assert.equal(await isRunning("sleep 3494"), false);
 });
 
 test("a unit is explained by an older one that wants or triggers it, however indirectly", () => {
