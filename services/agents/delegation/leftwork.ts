@@ -2,15 +2,17 @@
 
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import type { Millis } from "../../../consensus/core/types.ts";
 import { ResourceError } from "../../resources.ts";
 import { bootId } from "../storage/kernelfiles.ts";
 import { runs } from "../unit.ts";
-import { unitsAtWork } from "./begununits.ts";
+import { refuseUnits, unitsAtWork } from "./begununits.ts";
 import { stillRuns } from "./launchers.ts";
 import { type OrderedWork, wantsUp } from "./supervised.ts";
 import { atWorkAmong, userUnitAt } from "./userunits.ts";
 
 const SUFFIX = ".launched";
+const STOP_MS: Millis = 30_000;
 
 export interface Work extends OrderedWork {
   readonly refusal: string;
@@ -70,9 +72,13 @@ export class LeftWork {
         "found-active",
       );
     const units = [...(work.units ?? []), ...work.processes.flatMap(({ cgroup }) => userUnitAt(cgroup))];
+    const ofSystem = () => unitsAtWork(work.systemUnits ?? [], new Map());
+    // The last daemon may have ended before it had stopped them.
+    const unstopped = await ofSystem();
+    if (unstopped.length > 0) await refuseUnits(unstopped, STOP_MS);
     const stops = [
       ...(await atWorkAmong(units)).map(({ uid, unit }) => `systemctl --user -M ${uid}@ stop ${unit}`),
-      ...(await unitsAtWork(work.systemUnits ?? [], new Map())).map(
+      ...(unstopped.length === 0 ? [] : await ofSystem()).map(
         ({ unit, state }) => `systemctl ${runs(state!) || state!.busy ? "stop" : "kill"} ${unit}`,
       ),
     ];
