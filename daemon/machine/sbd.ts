@@ -141,7 +141,7 @@ export function thisSbd(): Sbd {
   async function keepMark(run: string): Promise<string | null> {
     const key = JSON.stringify([run, disksOfSbd, slotsOfSbd]);
     try {
-      if (marksFor !== key) await markAtStop((await unit()) ?? "", disksOfSbd, slotsOfSbd);
+      if (marksFor !== key) await markAtStop((await unit()) ?? "", pids, disksOfSbd, slotsOfSbd);
     } catch (error) {
       return `the stop of sbd would go unnoticed by the other nodes: ${messageOf(error)}`;
     }

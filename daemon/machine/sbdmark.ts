@@ -6,7 +6,7 @@ import { chmodSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { RUNTIME_UNITS } from "../../services/agents/systemctl.ts";
 import { attempt } from "../../services/agents/tags.ts";
-import { reloadSystemd, unitState } from "../../services/agents/unit.ts";
+import { reloadSystemd, type UnitState, unitState } from "../../services/agents/unit.ts";
 
 const SCRIPT = "/run/leasehold-sbd-stopped";
 const DROP_IN = `# Tells the other nodes of Leasehold that a message on sbd's disks no longer switches this machine off.
@@ -39,12 +39,23 @@ function put(path: string, text: string): boolean {
   return true;
 }
 
+/** Such a unit runs no ExecStopPost= when sbd ends by itself, as on the message `exit`. Pure. */
+export const outlastsSbd = (
+  { remainsAfterExit, mainPid }: Pick<UnitState, "remainsAfterExit" | "mainPid">,
+  pids: readonly string[],
+): boolean => remainsAfterExit === true || (mainPid !== 0 && !pids.includes(String(mainPid)));
+
 /** Has the unit of sbd leave the mark when it stops. Throws if that cannot be set up. */
 export async function markAtStop(
   unit: string,
+  pids: readonly string[],
   disks: readonly string[],
   slots: readonly string[],
 ): Promise<void> {
+  if (outlastsSbd(await unitState(unit), pids))
+    throw new Error(
+      `${unit} outlasts it; give that unit Type=forking and a PIDFile=, and no RemainAfterExit=`,
+    );
   const path = join(RUNTIME_UNITS, `${unit}.d`, "leasehold-sbd.conf");
   put(SCRIPT, markingScript(disks, slots));
   if (put(path, DROP_IN)) chmodSync(dirname(path), 0o755);

@@ -92,7 +92,7 @@ export function agentDriver(spec: RemoteDeviceSpec): Driver {
   return {
     async switch(outlet, action, deadline, expected) {
       switchedOff.delete(outlet);
-      const plug = action === "off" ? expected.plug : undefined;
+      const { plug } = expected;
       const { code, stdout, failure } = await askInTurn(spec, outlet, action, deadline, undefined, plug);
       const found = PLUG.exec(stdout)?.[1];
       if (plug !== undefined && found !== undefined) checkNames({ plug: found }, expected);

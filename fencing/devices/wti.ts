@@ -27,7 +27,7 @@ export function wtiDriver(spec: RemoteDeviceSpec): Driver {
         // By number, so that exactly the plug is switched whose status is read.
         const plug = plugFor(await list(telnet), outlet);
         const { id } = plug;
-        if (action === "off") checkNames(namesOf(plug, outlet), expected);
+        checkNames(namesOf(plug, outlet), action === "off" ? expected : { ...expected, spared: [] });
         telnet.send(`/${action} ${id},y`);
         let answer = await telnet.expect(PROMPT, CONFIRM);
         if (CONFIRM.test(answer)) {

@@ -14,7 +14,7 @@ import {
   readsSlots,
   slotReader,
 } from "../../daemon/machine/sbd.ts";
-import { markedIn, markingScript } from "../../daemon/machine/sbdmark.ts";
+import { markedIn, markingScript, outlastsSbd } from "../../daemon/machine/sbdmark.ts";
 import { stepsOf } from "../../services/agents/delegation/texts.ts";
 import { until } from "../lab/shell.ts";
 import { LONG_MS } from "./fixture.ts";
@@ -114,4 +114,10 @@ test("R8: an sbd that stops in order leaves a mark on each disk, and a killed on
     return disks.flatMap((disk) => markedIn(readFileSync(disk, "utf8"), ["Left", "right"]));
   };
   assert.deepEqual([stop("killed"), stop("exited")], [[], ["Left", "Left"]]);
+});
+
+test("R8: the unit of sbd must end with it", () => {
+  const outlasts = (mainPid: number, remainsAfterExit = false) =>
+    outlastsSbd({ mainPid, remainsAfterExit }, ["7", "8"]);
+  assert.deepEqual([outlasts(7), outlasts(0), outlasts(6), outlasts(0, true)], [false, false, true, true]);
 });
