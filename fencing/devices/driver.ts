@@ -36,8 +36,10 @@ export function whyMisnamed(
   if (label !== undefined && spared.includes(label))
     return `the device calls this outlet ${label}; correct the node's power, or that name`;
   if (plug === undefined || plug === (tested ?? plug)) return null;
+  // An SNMP agent gives the end of an OID.
+  const [from, to] = [tested!, plug].map((each) => each.replace(/^[\d.]+\.(?=\d+$)/, ""));
   return (
-    `its name has passed from plug ${tested}, which was tested, to plug ${plug}; ` +
+    `its name has passed from plug ${from}, which was tested, to plug ${to}; ` +
     "give the name back, or write the number of the right plug as the outlet"
   );
 }

@@ -614,7 +614,7 @@ test("F10: an SNMP agent does not switch an outlet whose name had another number
   const device = deviceWith(`type: agent, agent: fence_apc_snmp, address: 127.0.0.1, options: {${paths}}`);
   assert.deepEqual([await answerOf(device, "db"), device.plugOf("db")], ["on", "1.2.4"]);
   await device.sparing([], () => "1.2.2").command("db", "off", LONG_MS);
-  assert.match(device.trouble() ?? "", /has passed from plug 1\.2\.2, which was tested, to plug 1\.2\.4/);
+  assert.match(device.trouble() ?? "", /has passed from plug 2, which was tested, to plug 4/);
   assert.equal(existsSync(switched), false);
   await device.sparing([], () => "1.2.4").command("db", "off", LONG_MS);
   assert.equal(existsSync(switched), true);

@@ -15,9 +15,16 @@ import { makesUnit, reachOf, waitsForItsUnit } from "./askedunits.ts";
 import { asksFor, type BegunUnit, isLogin, isMachinesOwn, isTransient, type UnitRuns } from "./begununits.ts";
 import type { Call } from "./calls.ts";
 import { followersAmong, possibleCauses, unexplained } from "./causes.ts";
-import { describeDisabled, disableSince, unitsEnabledSince } from "./enabledunits.ts";
+import { describeDisabled, disableOfUsersSince, disableSince, unitsEnabledSince } from "./enabledunits.ts";
 import { LAUNCH_MS } from "./launchedwork.ts";
-import { mayBeOwnScope, ownSessionsSince, populatedUnits, unitsListed } from "./livingunits.ts";
+import {
+  hasSessionSince,
+  mayBeOwnScope,
+  ownSessionsSince,
+  ownUserScopesSince,
+  populatedUnits,
+  unitsListed,
+} from "./livingunits.ts";
 import { OtherCallers } from "./othercallers.ts";
 import { nameOfUserUnit, type UserUnit, userUnitsBegunSince } from "./userunits.ts";
 
@@ -25,6 +32,7 @@ import { nameOfUserUnit, type UserUnit, userUnitsBegunSince } from "./userunits.
 const KINDS = /\.(service|scope|socket|timer|path|target)$/;
 /** Leasehold's own, and Podman's health checks. */
 const HELPERS = /^(leasehold\b|[0-9a-f]{64}\b)/;
+const OPENS_SESSION = /(^|[\s/])(su|sudo|runuser)\s/;
 /** A member may make up names without end. */
 const MOST_TEXTS = 200;
 /** The start time of a process is this coarse. */
@@ -108,8 +116,8 @@ export class Aftermath {
   }
 
   /** All so far. Some may have ended. Throws if systemd does not answer. */
-  async units(): Promise<string[]> {
-    const look = this.#looking.then(() => this.#look());
+  async units({ isLast = this.#scene.over.aborted } = {}): Promise<string[]> {
+    const look = this.#looking.then(() => this.#look(isLast));
     this.#looking = look.catch(() => {});
     await look;
     return [...this.#found];
@@ -169,7 +177,7 @@ export class Aftermath {
     return this.#window;
   }
 
-  async #look(): Promise<void> {
+  async #look(isLast: boolean): Promise<void> {
     await this.#read();
     const window = this.#window;
     if (window === null) return;
@@ -188,7 +196,7 @@ export class Aftermath {
     const isWork = (unit: string): boolean =>
       !unit.endsWith(".scope") ||
       (populated.has(unit) && mayBeOwnScope(populated.get(unit)!, runtimeDirectory, isOwn));
-    const sessions = isTooLate ? [] : ownSessionsSince(window.from, runtimeDirectory, isOwn);
+    const sessions = isTooLate ? [] : await this.#sessionsIn(window, [...own, ...this.#found], isOwn);
     const units = [...own.filter(isWork), ...sessions].filter((unit) => !this.#found.has(unit));
     const isSpelt = (unit: string): boolean =>
       window.steps.some((step) => /\benable\b/.test(step) && asksFor(step, { unit, isTransient: false }));
@@ -200,14 +208,39 @@ export class Aftermath {
     if (units.length > 0) window.clients = [];
     const isBusy = [...this.#reach, ...this.#found].some((unit) => atWork.get(unit));
     const goesOn = units.length > 0 || isBusy || age < LAUNCH_MS || (isCalling && !isTooLate);
-    if (!isTooLate && (units.length > 0 || age >= LAUNCH_MS))
-      for (const each of await userUnitsBegunSince(window.from))
-        this.#ofUsers.set(nameOfUserUnit(each), each);
+    // A question about all of a user's units is slow.
+    if (!isTooLate && (isLast || units.length > 0 || age >= LAUNCH_MS))
+      await this.#lookAtUsers(window, isOwn);
     if (goesOn || window.orderedAt !== orderedAt) return;
     window.closing.abort();
     this.#window = null;
     for (const known of [this.#reach, this.#found])
       for (const unit of known) if (!alive.includes(unit)) known.delete(unit);
+  }
+
+  async #sessionsIn({ from, steps }: Window, units: readonly string[], isOwn: (unit: string) => boolean) {
+    if (!hasSessionSince(from)) return [];
+    const services = units.filter((unit) => unit.endsWith(".service"));
+    const states = services.length === 0 ? [] : [...(await plainStates(services)).values()];
+    const mainPids = states.flatMap(({ hasPamName, mainPid = 0 }) => (hasPamName ? mainPid : []));
+    const sessions = ownSessionsSince(from, this.#scene.runtimeDirectory, isOwn, mainPids);
+    // The session of an `su` that has ended fits every order of that moment, so the texts decide.
+    const others = [...Aftermath.#all].filter((each) => each !== this);
+    const opensOne = (some: readonly string[] = []): boolean => some.some((step) => OPENS_SESSION.test(step));
+    const isOnlyOpener = opensOne(steps) && !others.some((each) => opensOne(each.#window?.steps));
+    for (const { unit, isSure } of sessions) if (isSure || isOnlyOpener) this.#reach.add(unit);
+    return sessions.map(({ unit }) => unit);
+  }
+
+  async #lookAtUsers({ from, callers }: Window, isOwn: (unit: string) => boolean): Promise<void> {
+    const theirs = await callers.inUsersManagers(new Set([...this.#reach, ...this.#found]));
+    if (!theirs.hasCalled)
+      for (const unit of await disableOfUsersSince(from)) this.#scene.warn(describeDisabled(unit));
+    const begunAt = bootNow() - (monotonicNow() - from);
+    const scopes = ownUserScopesSince(begunAt, this.#scene.runtimeDirectory, isOwn);
+    for (const each of [...(await userUnitsBegunSince(from)), ...scopes])
+      this.#ofUsers.set(nameOfUserUnit(each), each);
+    for (const each of theirs.units) this.#ofUsers.delete(nameOfUserUnit(each));
   }
 
   async #disable(units: readonly string[], from: Millis): Promise<void> {

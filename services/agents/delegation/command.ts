@@ -351,7 +351,9 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
         ...refused,
         ...(await Promise.all([...looks.values()].map(({ look }) => look()))).flat(),
       ];
-      const names = [...new Set([...found.map(({ unit }) => unit), ...(await aftermath.units())])];
+      const names = [
+        ...new Set([...found.map(({ unit }) => unit), ...(await aftermath.units({ isLast: true }))]),
+      ];
       const atWork = await unitsAtWork([...names, ...connectionsOf(names)], before);
       const left = atWork.filter(
         (each) => mayLast(each) && !before.has(each.unit) && !(round > 0 && mayReturn(each, atWork)),

@@ -140,6 +140,13 @@ export async function disableSince(units: readonly string[], from: Millis): Prom
   return [...new Set(disabled)];
 }
 
+/** The same for all such links in users' managers. One that hangs is left out. */
+export async function disableOfUsersSince(from: Millis): Promise<string[]> {
+  const since = wallTimeOf(from);
+  const ofUser = async (uid: number) => disableOfUser(uid, (await newLinksIn(uid, since)).map(unitOf), since);
+  return (await Promise.all(usersWithManager().map((uid) => ofUser(uid).catch(() => [])))).flat();
+}
+
 export const describeDisabled = (unit: string): string =>
   `it has enabled ${unit}, which is disabled again; enable it yourself if each node may run it`;
 

@@ -6,7 +6,8 @@ import { hasOwnGuard } from "../reserved.ts";
 import { isShuttingDown, systemctl } from "../systemctl.ts";
 import { type UnitState, unitStates } from "../unit.ts";
 import { listProperty } from "../unitstate.ts";
-import { connectionsOf, isMachinesOwn, STOP_ROUNDS } from "./begununits.ts";
+import { connectionsOf, isMachinesOwn, STOP_ROUNDS, unitRuns } from "./begununits.ts";
+import { endLeftBy } from "./tasktags.ts";
 import { nameOfUserUnit, stopUserUnits, unneededAmong, userUnitNamed } from "./userunits.ts";
 
 /** How long a shutdown waits for a unit's stop to begin. */
@@ -23,7 +24,11 @@ export async function usersOf(unit: string): Promise<string[]> {
 }
 
 /** Stops those that still run, unless the machine has a use of its own for them. Returns their names. */
-export async function stopLeftUnits(asked: readonly string[], timeout: Millis): Promise<string[]> {
+export async function stopLeftUnits(
+  runtimeDirectory: string,
+  asked: readonly string[],
+  timeout: Millis,
+): Promise<string[]> {
   const ofUsers = await stopUserUnits(await unneededAmong(asked.flatMap(userUnitNamed)), timeout);
   const ofSystem = asked.filter((unit) => userUnitNamed(unit).length === 0);
   const stopped = new Set(ofUsers.map(nameOfUserUnit));
@@ -32,6 +37,10 @@ export async function stopLeftUnits(asked: readonly string[], timeout: Millis): 
     for (const unit of await stopSystemUnits([...ofSystem, ...connectionsOf([...stopped])], timeout))
       stopped.add(unit);
   }
+  // A unit that is spared has its sessions for a use of its own.
+  const [runs, services] = [unitRuns(), ofSystem.filter((unit) => unit.endsWith(".service"))];
+  for (const unit of services.filter((each) => !runs.has(each)))
+    await endLeftBy(runtimeDirectory, unit, timeout);
   return [...stopped];
 }
 

@@ -6,6 +6,7 @@ import { isOrder, reachOf } from "./askedunits.ts";
 import { asksFor, type BegunUnit, isMachinesOwn, type UnitRuns } from "./begununits.ts";
 import { ANYWHERE, type Call, watchCalls } from "./calls.ts";
 import { isOpenedByProgram } from "./launchers.ts";
+import { namesOrderedBy, type UserUnit, userUnitsOrdered } from "./userunits.ts";
 
 export class OtherCallers {
   readonly #before: UnitRuns;
@@ -17,7 +18,7 @@ export class OtherCallers {
     this.#before = before;
     const listener = (call: Call): void => {
       const { words, cgroup } = call;
-      if (isOrder(words) || basename(words[0] ?? "") === "run0")
+      if (isOrder(words) || basename(words[0] ?? "") === "run0" || words.includes("--user"))
         this.#calls.set(`${cgroup} ${words.join(" ")}`, call);
     };
     void watchCalls(ANYWHERE, { tag: 0, youth: 0, until: Number.POSITIVE_INFINITY, listener }, over);
@@ -34,6 +35,22 @@ export class OtherCallers {
     return isTriggered || (state !== undefined && isMachinesOwn(unit, state));
   }
 
+  /** Whether a stranger has called a user's manager, and the units that it has started there. */
+  async inUsersManagers(ordered: ReadonlySet<string>) {
+    const units: UserUnit[] = [];
+    let hasCalled = false;
+    for (const { words, ids, begunAt, cgroup } of this.#calls.values()) {
+      const isQuestion = !words.some((word) =>
+        /^(-|\w+-)?(re)?(start|enable|preset)$|systemd-run$|^add-/.test(word),
+      );
+      if (!words.includes("--user") || isQuestion || !(await this.#isKnown(cgroup, ordered))) continue;
+      hasCalled = true;
+      const found = await userUnitsOrdered(basename(words[0]!), namesOrderedBy(words, ids[0]), begunAt);
+      units.push(...found.filter(({ isOwn }) => isOwn));
+    }
+    return { hasCalled, units };
+  }
+
   /** Those of the units that others have asked for, also by way of `theirs`. Throws if systemd does not answer. */
   async among(
     units: readonly BegunUnit[],
@@ -43,7 +60,11 @@ export class OtherCallers {
   ): Promise<ReadonlySet<string>> {
     const found = new Set(theirs);
     for (const call of this.#calls.values()) {
-      if (isOwn(call) || !(found.has(basename(call.cgroup)) || (await this.#isKnown(call.cgroup, ordered))))
+      if (
+        call.words.includes("--user") ||
+        isOwn(call) ||
+        !(found.has(basename(call.cgroup)) || (await this.#isKnown(call.cgroup, ordered)))
+      )
         continue;
       const text = call.words.join(" ");
       if (!this.#reach.has(text)) this.#reach.set(text, (await reachOf(call.words, 0)).units);

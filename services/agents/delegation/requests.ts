@@ -9,7 +9,7 @@ import type { Millis } from "../../../consensus/core/types.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { isPopulated } from "../cgroup.ts";
 import { hasSystemd } from "../systemctl.ts";
-import { monotonicNow, plainStates, runs, unitStates } from "../unit.ts";
+import { monotonicNow, plainStates, runs, type UnitState, unitStates } from "../unit.ts";
 import { Aftermath } from "./aftermath.ts";
 import { armedAmong, isOrder, makesUnit, namesToStart, needsOf, servicesAskedBy } from "./askedunits.ts";
 import {
@@ -27,6 +27,7 @@ import { guestServerAskedBy } from "./guests.ts";
 import { LAUNCH_MS } from "./launchedwork.ts";
 import { launcherAskedBy, OF_USERS } from "./launchers.ts";
 import type { Trial } from "./resource.ts";
+import { tagTasks } from "./tasktags.ts";
 import { nameOfUserUnit, namesOrderedBy, userUnitsOrdered } from "./userunits.ts";
 
 const FIRST_LOOK_MS: Millis = 50;
@@ -51,8 +52,8 @@ interface Found {
   /** Those among them that only their time ties to the call. */
   readonly guessed: readonly string[];
   readonly isOpen: boolean;
-  /** Those of its new services, which may give further orders. */
-  readonly cgroups: readonly string[];
+  /** Its new services, which may give further orders or open sessions. */
+  readonly begun: ReadonlyMap<string, UnitState>;
 }
 
 /** With what those pull in. `since` is by systemd's clock. */
@@ -89,7 +90,7 @@ async function newUnitsOf(
     units: [...made, ...others, ...ofUsers],
     guessed: [...guessed, ...ofUsers],
     isOpen: aftermath.isOpen || needed.some(([, { type, busy }]) => type === "oneshot" && busy),
-    cgroups: needed.flatMap(([unit, { cgroup }]) => (come.includes(unit) ? cgroup : [])),
+    begun: new Map(needed.filter(([unit]) => come.includes(unit) && unit.endsWith(".service"))),
   };
 }
 
@@ -115,7 +116,7 @@ async function lookAt(
   return {
     units: [...ofSystem.units, ...named],
     guessed: ofSystem.guessed.filter((unit) => !named.includes(unit)),
-    cgroups: ofSystem.cgroups,
+    begun: ofSystem.begun,
     hasArrived:
       client in OF_USERS
         ? ofUsers.some(({ isAtWork }) => isAtWork)
@@ -129,6 +130,8 @@ export interface OpenRequests {
   /** When the watch began, by the boot-time clock. */
   readonly beganAt: Millis;
   readonly calls: readonly Request[];
+  /** Those of the ordered units, whose calls count too. */
+  readonly cgroups?: readonly string[];
 }
 
 export interface Requester extends Pick<Trial, "name" | "cgroup" | "runtimeDirectory" | "warn"> {
@@ -152,17 +155,19 @@ async function runsBefore(beganAt: Millis): Promise<UnitRuns> {
 /** Goes on with the watch of an earlier daemon. `spelt` are the units that the text of the start names. */
 export async function resumeRequests(
   caller: Requester,
-  { beganAt, calls }: OpenRequests,
+  { beganAt, calls, cgroups = [] }: OpenRequests,
   spelt: readonly string[],
   over: AbortSignal,
 ): Promise<void> {
   const watch = watchRequests(caller, over, beganAt, await runsBefore(beganAt));
+  for (const cgroup of cgroups) watch.include(cgroup);
   for (const call of calls) watch.heard(call);
   watch.spelt(spelt);
 }
 
 export interface RequestWatch {
   heard(call: Request): void;
+  include(cgroup: string): void;
   /** Takes the units which the member's text starts, because the watcher may miss a call. */
   spelt(units: readonly string[]): void;
 }
@@ -184,6 +189,7 @@ export function watchRequests(
   const notes = unnoted.get(name) ?? new Set();
   unnoted.set(name, notes);
 
+  const tell = (): void => caller.open({ beganAt, calls: [...open], cgroups: [...watched] });
   function watch(cgroup: string, tag: number, end: Millis): void {
     if (over.aborted || watched.has(cgroup)) return;
     watched.add(cgroup);
@@ -198,9 +204,10 @@ export function watchRequests(
       await wait(pause);
       // A slow login may keep the client from giving its order.
       const isCalling = existsSync(`/proc/${call.pid}`);
-      const { units, guessed, cgroups, hasArrived, isOpen } = await lookAt(call, aftermath, before, since);
+      const { units, guessed, begun, hasArrived, isOpen } = await lookAt(call, aftermath, before, since);
       seen(units, guessed);
-      for (const cgroup of cgroups) watch(cgroup, 0, Math.min(until, bootNow() + ofUnits));
+      for (const { cgroup } of begun.values()) watch(cgroup, 0, Math.min(until, bootNow() + ofUnits));
+      await tagTasks(runtimeDirectory, new Map([...begun].filter(([unit]) => units.includes(unit))));
       const mayGrow = (isOpen || (isCalling && !hasArrived)) && !over.aborted && bootNow() < until;
       goesOn = mayGrow || pause === FIRST_LOOK_MS;
     }
@@ -209,10 +216,11 @@ export function watchRequests(
     const call = { words, ids, begunAt, pid };
     if (hasSystemd() && isOrder(words)) aftermath.follow(call);
     keepNoting(async () => {
-      caller.open({ beganAt, calls: [...open.add(call)] });
+      open.add(call);
+      tell();
       await follow(call);
       open.delete(call);
-      caller.open({ beganAt, calls: [...open] });
+      tell();
     });
   }
   /** What fails is tried again, and once more by each stop. */
@@ -239,6 +247,7 @@ export function watchRequests(
   watch(caller.cgroup, caller.tag, until);
   return {
     heard,
+    include: (cgroup) => watch(cgroup, 0, until),
     spelt(units) {
       if (units.length > 0 && hasSystemd()) keepNoting(() => followSpelt(units));
     },

@@ -44,14 +44,14 @@ export async function tagTasks(
   tasks: ReadonlyMap<string, UnitState>,
 ): Promise<void> {
   const changed: string[] = [];
-  for (const [unit, { cgroup, dropIns }] of tasks) {
+  for (const [unit, { cgroup, dropIns, file }] of tasks) {
     const [tag, path] = [tagOfTask(runtimeDirectory, unit), join(RUNTIME_UNITS, `${unit}.d`, DROP_IN)];
     // A name that a script has computed is learnt only from the call.
     for (const pid of processesIn(cgroup).filter(hasDefaultSlack))
       attempt(() => writeFileSync(`/proc/${pid}/timerslack_ns`, String(tag)), undefined);
     const isInForce =
       dropIns.includes(path) && attempt(() => readFileSync(path, "utf8"), "") === dropInWith(tag);
-    if (isInForce) continue;
+    if (isInForce || file === "transient") continue;
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, dropInWith(tag));
     // systemd complains of any other mode at each reading.

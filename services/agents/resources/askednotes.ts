@@ -1,5 +1,6 @@
 /** Keeps in a resource's record what it has asked of systemd while it had hard proofs (G14). */
 import { join } from "node:path";
+import { bootNow } from "../../../network/kernel/clock.ts";
 import { isStorage } from "../../disknames.ts";
 import type { ResourceSpec } from "../../port.ts";
 import { unitsStartedBy } from "../delegation/askedunits.ts";
@@ -55,10 +56,7 @@ export function requesterOf(deps: Deps, spec: ResourceSpec): Requester {
       const more = isStorage(spec) ? {} : { askedUnits, guessedUnits };
       amend((record) => ({ mayHaveUnit: true, ...together(record, more) }));
     },
-    open: (requests) =>
-      amend(({ phase }) => ({
-        openRequests: requests.calls.length > 0 || phase === "starting" ? requests : undefined,
-      })),
+    open: (openRequests) => amend(() => ({ openRequests })),
   };
 }
 
@@ -67,10 +65,17 @@ export const callsOfScript = async (spec: ResourceSpec): Promise<string[]> =>
   mayWrapUnits(spec) ? callsOfStart([[programOf(spec), "start"]]).catch(() => []) : [];
 
 /** After a start that has failed, or a restart of the daemon. Throws if systemd does not answer. */
-export async function resumeNotes(deps: Deps, name: string, over: AbortSignal): Promise<void> {
+export async function resumeNotes(
+  deps: Deps,
+  name: string,
+  hasStarted: boolean,
+  over: AbortSignal,
+): Promise<void> {
   const { spec, openRequests } = deps.records.get(name) ?? {};
   if (spec === undefined || openRequests === undefined || isStorage(spec) || !hasSystemd()) return;
   const calls = isNoting(name) ? [] : openRequests.calls;
+  const isWatched = !over.aborted && bootNow() < openRequests.beganAt + 2 * spec.startTimeout;
+  if (calls.length === 0 && hasStarted && !isWatched) return;
   const spelt = unitsStartedBy(await callsOfScript(spec));
   await resumeRequests(requesterOf(deps, spec), { ...openRequests, calls }, spelt, over);
 }

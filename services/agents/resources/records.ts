@@ -18,7 +18,7 @@ export interface ResourceRecord {
   readonly askedUnits?: readonly string[];
   /** Those among them that may be another's, because only their time ties them to this resource. */
   readonly guessedUnits?: readonly string[];
-  /** Those of which not all units are known yet. Without calls, the start may have made one that nobody has heard. */
+  /** For the next daemon, which goes on with the watch of its start. */
   readonly openRequests?: OpenRequests | undefined;
   readonly programs?: Programs;
 }

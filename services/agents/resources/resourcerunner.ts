@@ -165,7 +165,7 @@ export class ResourceRunner implements ServiceRunner {
         });
       const monitors = { cgroup: operationsCgroup(this.#deps, name), over: control.signal };
       this.#processes.resourceStarted(name, monitors);
-      watchMonitors(this.#deps, spec, monitors);
+      watchMonitors(this.#deps, spec, monitors, adopt);
       this.#lastPrograms.delete(name);
       if (!adopt && agentOf(spec).announced) wanted.told = new Set();
       this.#monitorAfter(wanted, adopt || earlier !== undefined ? 0 : wanted.spec.monitor.every);

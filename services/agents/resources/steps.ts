@@ -13,7 +13,7 @@ import { bootUnitsOfStart, tryBootUnits } from "../delegation/boottrial.ts";
 import type { Monitors } from "../delegation/command.ts";
 import { watchEnabling } from "../delegation/enabledunits.ts";
 import { stopLeftUnits } from "../delegation/leftunits.ts";
-import { isNoting, type Requester, requestsNoted, watchRequests } from "../delegation/requests.ts";
+import { type Requester, requestsNoted, watchRequests } from "../delegation/requests.ts";
 import { refuse, suspectsOfStart, tryProcesses, trySuspects } from "../delegation/resource.ts";
 import { noteStartedUnits } from "../delegation/startedunits.ts";
 import { groupOf } from "../files.ts";
@@ -53,7 +53,12 @@ export const cgroupsOf = ({ home, runtimeDirectory }: StepDeps, name: string): s
 ];
 
 /** No monitor enables a unit. With hard proofs, one that it starts ends with the resource (G14). */
-export function watchMonitors(deps: StepDeps, spec: ResourceSpec, { cgroup, over }: Monitors): void {
+export function watchMonitors(
+  deps: StepDeps,
+  spec: ResourceSpec,
+  { cgroup, over }: Monitors,
+  isAdopted: boolean,
+): void {
   if (isStorage(spec)) return;
   const { name } = spec;
   const caller = {
@@ -70,10 +75,10 @@ export function watchMonitors(deps: StepDeps, spec: ResourceSpec, { cgroup, over
   const seen: Requester["seen"] = (units, guessed) => {
     if (units.length > 0) requester.seen(units, guessed);
   };
-  watchRequests({ ...requester, cgroup, tag: 0, lasts, seen }, over);
-  if (!isNoting(name))
-    resumeNotes(deps, name, over).catch((error) =>
-      caller.warn(`its stop will ask systemd again: ${messageOf(error)}`),
+  watchRequests({ ...requester, cgroup, tag: 0, lasts, seen, open: () => {} }, over);
+  if (isAdopted)
+    resumeNotes(deps, name, true, over).catch((error) =>
+      caller.warn(`what its start has asked of systemd is not followed: ${messageOf(error)}`),
     );
 }
 
@@ -155,7 +160,6 @@ export async function startResource(
     marks,
     phase: "up",
     mayHaveUnit: mayHaveUnit || noted?.mayHaveUnit === true,
-    openRequests: noted?.openRequests?.calls.length ? noted.openRequests : undefined,
     programs: { ...earlier, ...programsIn(cgroupsOf(deps, name)) },
   });
 }
@@ -238,7 +242,7 @@ export async function stopResource(deps: StepDeps, name: string, timeout: Millis
   else if (phase !== "stopping") await killProcesses();
   const request = { name, action: "stop", timeout: timeout || spec.stopTimeout, marks } as const;
   // Its stop may start units of its own, and must run even if systemd gives no answer.
-  const resumed = resumeNotes(deps, name, AbortSignal.abort());
+  const resumed = resumeNotes(deps, name, phase === "up" || phase === "stopping", AbortSignal.abort());
   await resumed.catch(() => {});
   // A monitor that writes to a frozen file system would keep the stop from beginning.
   if (hasLeftovers(deps, name)) await thawMount(deps, record);
@@ -262,7 +266,7 @@ export async function stopResource(deps: StepDeps, name: string, timeout: Millis
   const asked = deps.records
     .get(name)
     ?.askedUnits?.filter((unit) => !unitsOfOthers(deps.records, name).includes(unit));
-  for (const unit of await stopLeftUnits(asked ?? [], request.timeout))
+  for (const unit of await stopLeftUnits(deps.runtimeDirectory, asked ?? [], request.timeout))
     deps.onTrouble(
       name,
       `it has left ${unit} running, which is now stopped; start it at boot if each node may run it`,

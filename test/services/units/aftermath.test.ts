@@ -11,6 +11,10 @@ const write = (unit: string, text: string) => machine.write(`/etc/systemd/system
 const UNSEEN = "/run/order";
 const hardScript = (start: string) => script(`${start}; ${MARKING[0]}`, MARKING[1], MARKING[2], "hard");
 
+const isNoted = async (): Promise<boolean> =>
+  (await machine.tryRun(["sh", "-c", "grep -qs '\"hidden.service' /run/leasehold-test/*.resource"]))
+    .status === 0;
+
 async function install(front: string): Promise<void> {
   await machine.run(["install", "/bin/systemctl", UNSEEN]);
   for (const unit of ["hidden.service", "hidden@.service"])
@@ -59,8 +63,7 @@ test("G14: with hard proofs, the later call of an ordered server counts as the s
   await install("ExecStart=perl /run/later");
   const driver = newDriver();
   await driver.ask("start", await hardScript(CALLS.replace("demo", "front")));
-  const record = "grep -rqs 'hidden.service' /run/leasehold-test";
-  await until("its note", async () => (await machine.tryRun(["sh", "-c", record])).status === 0);
+  await until("its note", isNoted);
   assert.equal((await driver.ask("stop")).value, null);
   assert.equal(await isRunning(WORK), false);
 });
@@ -146,6 +149,37 @@ test("G14: with hard proofs, an ordered unit's login session ends, also beside a
   assert.deepEqual([await isRunning(WORK), await isRunning("sleep 3494")], [false, true]);
   assert.equal((await driver.ask("stop", other)).value, null);
   assert.equal(await isRunning("sleep 3494"), false);
+});
+
+for (const [how, front] of [
+  ["a late su", `ExecStart=sh -c 'sleep 4; su - -c "${WORK}"'\nKillSignal=KILL`],
+  ["PAMName=", `User=root\nPAMName=su\nExecStart=sh -c "${WORK} & wait"`],
+] as const)
+  test(`G14: with hard proofs, what an ordered server takes to a session by ${how} ends too`, async (t) => {
+    if (!(await hasLogind())) return t.skip("no logind");
+    await install(front);
+    const driver = newDriver();
+    await driver.ask("start", await hardScript(CALLS.replace("demo", "front")));
+    await until("the server", () => isRunning(WORK));
+    assert.equal((await driver.ask("stop")).value, null);
+    assert.equal(await isRunning(WORK), false);
+  });
+
+test("G14: with hard proofs, the next daemon hears the later call of an ordered server", async () => {
+  await machine.write(
+    "/run/later",
+    'select(undef, undef, undef, 0.1) until -e "/run/go"; exec qw(systemctl start --wait hidden)',
+  );
+  await install("ExecStart=perl /run/later");
+  const script = await hardScript(`${CALLS.replace("demo", "front")}; sleep 4`);
+  await newDriver().ask("start", script);
+  await machine.run(["pkill", "-KILL", "-f", "unitdriver"]);
+  const next = newDriver();
+  assert.equal((await next.ask("start", { ...script, adopt: true })).value, null);
+  await machine.run(["sh", "-c", "sleep 2; : >/run/go"]);
+  await until("its note", isNoted);
+  assert.equal((await next.ask("stop")).value, null);
+  assert.equal(await isRunning(WORK), false);
 });
 
 test("a unit is explained by an older one that wants or triggers it, however indirectly", () => {

@@ -202,20 +202,24 @@ test("G14: a script that relies on its guard does not stop while its user's task
 });
 
 // These come last, because logind stops a manager soon after the login of `-M`.
-test("G14: a user's service that an ordered server asks for ends with the member", async (t) => {
-  const user = await userManager(t);
-  if (user === null) return;
-  await machine.run(["install", "/bin/systemctl", "/run/unseen"]);
-  const front = `[Service]\nExecStartPre=${user.as} /run/unseen --user start plain\nExecStart=sleep 999\n`;
-  await machine.write("/etc/systemd/system/front.service", front);
-  const [driver, calls, [start, ...rest]] = [newDriver(), CALLS.replace("demo", "front"), MARKING];
-  await driver.ask("start", await script(`${calls}; ${start}`, ...rest, "hard"));
-  assert.equal(await isRunning(WORK), true);
-  assert.deepEqual([(await driver.ask("stop")).value, await isRunning(WORK)], [null, false]);
-  await driver.ask("start", command(`${calls}; sleep 1000`));
-  await until("the refusal", () => driver.exits.length > 0);
-  assert.deepEqual([(await driver.ask("stop")).value, await isRunning(WORK)], [null, false]);
-});
+for (const [what, order] of [
+  ["service", "/run/unseen --user enable --now plain"],
+  ["scope", `setsid -f systemd-run --user --scope ${WORK}`],
+] as const)
+  test(`G14: a user's ${what} that an ordered server asks for ends with the member`, async (t) => {
+    const user = await userManager(t);
+    if (user === null) return;
+    await machine.run(["install", "/bin/systemctl", "/run/unseen"]);
+    const front = `[Service]\nExecStartPre=${user.as} ${order}\nExecStart=sleep 999\n`;
+    await machine.write("/etc/systemd/system/front.service", front);
+    const [driver, calls, [start, ...rest]] = [newDriver(), CALLS.replace("demo", "front"), MARKING];
+    await driver.ask("start", await script(`${calls}; ${start}`, ...rest, "hard"));
+    assert.equal(await isRunning(WORK), true);
+    assert.deepEqual([(await driver.ask("stop")).value, await isRunning(WORK)], [null, false]);
+    await driver.ask("start", command(`${calls}; sleep 1000`));
+    await until("the refusal", () => driver.exits.length > 0);
+    assert.deepEqual([(await driver.ask("stop")).value, await isRunning(WORK)], [null, false]);
+  });
 
 test("G14: with hard proofs, a stop spares another user's service of the same name", async (t) => {
   const [user, other] = [await userManager(t), await userManager(t, "other")];
