@@ -14,7 +14,7 @@ import { isOfBoot } from "../unitstate.ts";
 import { makesUnit, reachOf, waitsForItsUnit } from "./askedunits.ts";
 import { asksFor, type BegunUnit, isLogin, isMachinesOwn, isTransient, type UnitRuns } from "./begununits.ts";
 import type { Call } from "./calls.ts";
-import { followersAmong, possibleCauses, unexplained } from "./causes.ts";
+import { followersAmong, opensSessionOf, possibleCauses, stepsOfStrangers, unexplained } from "./causes.ts";
 import { describeDisabled, disableOfUsersSince, disableSince, unitsEnabledSince } from "./enabledunits.ts";
 import { LAUNCH_MS } from "./launchedwork.ts";
 import {
@@ -23,6 +23,7 @@ import {
   ownSessionsSince,
   ownUserScopesSince,
   populatedUnits,
+  type Session,
   unitsListed,
 } from "./livingunits.ts";
 import { OtherCallers } from "./othercallers.ts";
@@ -32,7 +33,6 @@ import { nameOfUserUnit, type UserUnit, userUnitsBegunSince } from "./userunits.
 const KINDS = /\.(service|scope|socket|timer|path|target)$/;
 /** Leasehold's own, and Podman's health checks. */
 const HELPERS = /^(leasehold\b|[0-9a-f]{64}\b)/;
-const OPENS_SESSION = /(^|[\s/])(su|sudo|runuser)\s/;
 /** A member may make up names without end. */
 const MOST_TEXTS = 200;
 /** The start time of a process is this coarse. */
@@ -224,12 +224,14 @@ export class Aftermath {
     const states = services.length === 0 ? [] : [...(await plainStates(services)).values()];
     const mainPids = states.flatMap(({ hasPamName, mainPid = 0 }) => (hasPamName ? mainPid : []));
     const sessions = ownSessionsSince(from, this.#scene.runtimeDirectory, isOwn, mainPids);
-    // The session of an `su` that has ended fits every order of that moment, so the texts decide.
-    const others = [...Aftermath.#all].filter((each) => each !== this);
-    const opensOne = (some: readonly string[] = []): boolean => some.some((step) => OPENS_SESSION.test(step));
-    const isOnlyOpener = opensOne(steps) && !others.some((each) => opensOne(each.#window?.steps));
-    for (const { unit, isSure } of sessions) if (isSure || isOnlyOpener) this.#reach.add(unit);
-    return sessions.map(({ unit }) => unit);
+    // The session of an `su` that has ended fits every start of that moment, so the texts decide.
+    const isUnsure = ({ unit, isSure }: Session): boolean => !isSure && !this.#found.has(unit);
+    const ofOthers = sessions.some(isUnsure) ? await stepsOfStrangers(isOwn, from) : [];
+    return sessions.flatMap(({ unit, user, isSure }) => {
+      const [mayBeOwn, mayBeOthers] = [opensSessionOf(user, steps), opensSessionOf(user, ofOthers)];
+      if (isSure || (mayBeOwn && !mayBeOthers && !this.#found.has(unit))) this.#reach.add(unit);
+      return isSure || mayBeOwn || !mayBeOthers ? unit : [];
+    });
   }
 
   async #lookAtUsers({ from, callers }: Window, isOwn: (unit: string) => boolean): Promise<void> {

@@ -3,7 +3,11 @@ import type { Millis } from "../../../consensus/core/types.ts";
 import { systemctl } from "../systemctl.ts";
 import { plainStates, type UnitState } from "../unit.ts";
 import { isInstanceFor, isOfBoot, listProperty, paragraphsOf } from "../unitstate.ts";
-import { isMachinesOwn } from "./begununits.ts";
+import { isMachinesOwn, unitRuns } from "./begununits.ts";
+import { shellStepsIn } from "./texts.ts";
+
+/** Most start scripts have run their `su` by then. */
+const START_MS: Millis = 10_000;
 
 type Ties = Pick<UnitState, "wantedBy" | "triggers">;
 
@@ -58,4 +62,23 @@ export async function followersAmong(
       ahead(unit, "OnFailureOf").some((failed) => isInstanceFor(failed, unit)) ||
       ahead(unit, "OnFailureOf", "OnSuccessOf").some((each) => (states?.get(each)?.mainEndedAt ?? 0) >= from),
   );
+}
+
+/** Whether one of these steps of a script may open a login session for that user. Pure. */
+export const opensSessionOf = (user: string, steps: readonly string[]): boolean =>
+  steps.some((step) => {
+    const words = /(?:^|[\s/])(?:su|sudo|runuser)\s(.*)/.exec(step)?.[1];
+    return (
+      words !== undefined &&
+      (user === "root" || words.includes("$") || words.split(/[\s="']+/).includes(user))
+    );
+  });
+
+/** The steps of the other services whose start may have been under way at `from`, or has begun since. */
+export async function stepsOfStrangers(isOwn: (unit: string) => boolean, from: Millis): Promise<string[]> {
+  const others = [...unitRuns().keys()].filter((unit) => unit.endsWith(".service") && !isOwn(unit));
+  const states = others.length === 0 ? [] : [...(await plainStates(others)).values()];
+  const recent = states.filter(({ startedAt }) => startedAt >= from - START_MS);
+  const commands = recent.flatMap(({ starts = [] }) => starts);
+  return [...commands.map((words) => words.join(" ")), ...(await shellStepsIn(commands))];
 }

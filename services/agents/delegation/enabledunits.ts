@@ -66,7 +66,9 @@ async function linksSince(since: number, top: string): Promise<string[]> {
   const folders = (await pathsIn([top])).filter((path) => OF_LINKS.test(path));
   const all = await pathsIn([...folders, ...RUNLEVELS]);
   const made = await Promise.all(all.map((link) => lstat(link).catch(() => null)));
-  return all.filter((_, i) => (made[i]?.ctimeMs ?? 0) >= since);
+  // A clock that is behind, as after a boot, dates older links in the future.
+  const isNew = (madeAt = 0): boolean => madeAt >= since && madeAt <= Date.now() + TICK_MS;
+  return all.filter((_, i) => isNew(made[i]?.ctimeMs));
 }
 
 /** The links by which the boot starts these units, if they were made since that wall time. */

@@ -33,7 +33,10 @@ function textOf(file: string): string {
 }
 
 /** What logind has noted of the cgroup's login session, or nothing. SERVICE is that of PAM. */
-export function loginFactOf(cgroup: string, fact: "SERVICE" | "LEADER" | "REMOTE" | "MONOTONIC"): string {
+export function loginFactOf(
+  cgroup: string,
+  fact: "SERVICE" | "USER" | "LEADER" | "REMOTE" | "MONOTONIC",
+): string {
   const session = /\/session-(\w+)\.scope$/.exec(cgroup)?.[1];
   if (session === undefined) return "";
   return new RegExp(`^${fact}=(.*)`, "m").exec(textOf(`/run/systemd/sessions/${session}`))?.[1] ?? "";

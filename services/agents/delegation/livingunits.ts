@@ -60,6 +60,7 @@ export const hasSessionSince = (from: Millis): boolean => allScopes().some((scop
 
 export interface Session {
   readonly unit: string;
+  readonly user: string;
   /** Otherwise only its time ties it to the order. */
   readonly isSure: boolean;
 }
@@ -79,7 +80,7 @@ export const ownSessionsSince = (
       (isOpenedByProgram(scope) &&
         (isOwn(cgroupOf(processOf(leader)?.parent ?? 0)) || hasOwnTag(scope, runtimeDirectory, isOwn)));
     const mayBe = isOpenedByProgram(scope) && mayBeOwnScope(scope, runtimeDirectory, isOwn);
-    return isSure || mayBe ? { unit: basename(scope), isSure } : [];
+    return isSure || mayBe ? { unit: basename(scope), user: loginFactOf(scope, "USER"), isSure } : [];
   });
 
 /** Likewise the scopes in users' managers whose processes have all begun since `begunAt`, by the boot-time clock. */

@@ -3,7 +3,7 @@ import { basename } from "node:path";
 import { hasOwnGuard } from "../reserved.ts";
 import { plainStates } from "../unit.ts";
 import { isOrder, reachOf } from "./askedunits.ts";
-import { asksFor, type BegunUnit, isMachinesOwn, type UnitRuns } from "./begununits.ts";
+import { asksFor, type BegunUnit, isLogin, isMachinesOwn, isTransient, type UnitRuns } from "./begununits.ts";
 import { ANYWHERE, type Call, watchCalls } from "./calls.ts";
 import { isOpenedByProgram } from "./launchers.ts";
 import { namesOrderedBy, type UserUnit, userUnitsOrdered } from "./userunits.ts";
@@ -29,7 +29,9 @@ export class OtherCallers {
     const unit = basename(cgroup);
     if (ordered.has(unit) || cgroup === "" || isOpenedByProgram(cgroup)) return false;
     if (this.#before.has(unit) || hasOwnGuard(unit)) return true;
-    if (!unit.endsWith(".service")) return !/\.service\/(?!leasehold\/)|\/run-[^/]*\.scope$/.test(cgroup);
+    // `systemd-run --scope` may be read after it has moved into its scope.
+    if (unit.endsWith(".scope") && isTransient(unit)) return isLogin(unit);
+    if (!unit.endsWith(".service")) return !/\.service\/(?!leasehold\/)/.test(cgroup);
     const state = (await plainStates([unit])).get(unit);
     const isTriggered = state?.triggers.some((each) => !ordered.has(each)) === true;
     return isTriggered || (state !== undefined && isMachinesOwn(unit, state));

@@ -64,7 +64,19 @@ export async function newLinksIn(uid: number, since: number): Promise<string[]> 
   const path = await order(uid, ["show", "--value", "--property=UnitPath"]);
   const folder = /^(\S+\/user)\.control\s/.exec(path)?.[1];
   if (folder === undefined) return [];
-  const search = ["find", `${folder}/`, "-maxdepth", "2", "-type", "l", "-newerct", `@${since / 1000}`];
+  const search = [
+    "find",
+    `${folder}/`,
+    "-maxdepth",
+    "2",
+    "-type",
+    "l",
+    "-newerct",
+    `@${since / 1000}`,
+    "!",
+    "-newerct",
+    "1 second",
+  ];
   // It fails where the user has no such folder.
   const found = await runAs(uid, search).catch((error) => (hasHung(error) ? Promise.reject(error) : ""));
   return found.split("\n").filter((link) => /\.(wants|requires|upholds)$/.test(dirname(link)));

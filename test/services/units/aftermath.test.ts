@@ -37,7 +37,7 @@ for (const [how, front] of [
   ["a server enables and", `ExecStartPre=${UNSEEN} enable --now hidden\nExecStart=sleep 999`],
   [
     "a server, in a scope,",
-    `ExecStartPre=sh -c "systemd-run --scope env ${WORK} & sleep 1"\nExecStart=sleep 999`,
+    `ExecStartPre=sh -c "systemd-run --scope -u named env ${WORK} & sleep 1"\nExecStart=sleep 999`,
   ],
   ["a slow server", `ExecStartPre=sleep 2\nExecStartPre=${UNSEEN} start hidden\nExecStart=sleep 999`],
 ] as const)
@@ -180,6 +180,21 @@ test("G14: with hard proofs, the next daemon hears the later call of an ordered 
   await until("its note", isNoted);
   assert.equal((await next.ask("stop")).value, null);
   assert.equal(await isRunning(WORK), false);
+});
+
+test("a daemon that a unit of the boot starts by su meanwhile outlasts the script", async (t) => {
+  if (!(await hasLogind())) return t.skip("no logind");
+  await install('Type=oneshot\nExecStart=sh -c ": >/run/begun; sleep 5"');
+  const daemon =
+    'Type=oneshot\nRemainAfterExit=yes\nExecStartPre=sh -c "until [ -e /run/begun ]; do sleep 0.1; done"';
+  await write("old.service", `[Service]\n${daemon}\nExecStart=su - -c "setsid -f sleep 3495"\n`);
+  const enable =
+    "rm -f /run/begun; systemctl add-wants multi-user.target old; systemctl start --no-block old";
+  await machine.run(["sh", "-c", enable]);
+  const driver = newDriver();
+  await driver.ask("start", await hardScript("systemctl start front"));
+  assert.equal((await driver.ask("stop")).value, null);
+  assert.equal(await isRunning("sleep 3495"), true);
 });
 
 test("a unit is explained by an older one that wants or triggers it, however indirectly", () => {
