@@ -234,7 +234,7 @@ export class Aftermath {
     });
   }
 
-  async #lookAtUsers({ from, callers }: Window, isOwn: (unit: string) => boolean): Promise<void> {
+  async #lookAtUsers({ from, callers, steps }: Window, isOwn: (unit: string) => boolean): Promise<void> {
     const theirs = await callers.inUsersManagers(new Set([...this.#reach, ...this.#found]));
     if (!theirs.hasCalled)
       for (const unit of await disableOfUsersSince(from)) this.#scene.warn(describeDisabled(unit));
@@ -242,6 +242,9 @@ export class Aftermath {
     const scopes = ownUserScopesSince(begunAt, this.#scene.runtimeDirectory, isOwn);
     for (const each of [...(await userUnitsBegunSince(from)), ...scopes])
       this.#ofUsers.set(nameOfUserUnit(each), each);
+    for (const [name, { unit }] of this.#ofUsers)
+      if (steps.some((step) => step.includes("--user") && asksFor(step, { unit, isTransient: false })))
+        this.#reach.add(name);
     for (const each of theirs.units) this.#ofUsers.delete(nameOfUserUnit(each));
   }
 

@@ -88,7 +88,7 @@ async function newUnitsOf(
   const guessed = others.filter((unit) => ![...asked, ...made].includes(unit) && !aftermath.foresees(unit));
   return {
     units: [...made, ...others, ...ofUsers],
-    guessed: [...guessed, ...ofUsers],
+    guessed: [...guessed, ...ofUsers.filter((unit) => !aftermath.foresees(unit))],
     isOpen: aftermath.isOpen || needed.some(([, { type, busy }]) => type === "oneshot" && busy),
     begun: new Map(needed.filter(([unit]) => come.includes(unit) && unit.endsWith(".service"))),
   };
