@@ -153,7 +153,7 @@ test("G14: with hard proofs, an ordered unit's login session ends, also beside a
 
 for (const [how, front] of [
   ["a late su", `ExecStart=sh -c 'sleep 4; su - -c "${WORK}"'\nKillSignal=KILL`],
-  ["PAMName=", `User=root\nPAMName=su\nExecStart=sh -c "${WORK} & wait"`],
+  ["PAMName=", `User=root\nPAMName=login\nExecStart=sh -c "${WORK} & wait"`],
 ] as const)
   test(`G14: with hard proofs, what an ordered server takes to a session by ${how} ends too`, async (t) => {
     if (!(await hasLogind())) return t.skip("no logind");
@@ -164,6 +164,15 @@ for (const [how, front] of [
     assert.equal((await driver.ask("stop")).value, null);
     assert.equal(await isRunning(WORK), false);
   });
+
+test("G14: a refusal ends the session that PAMName= has opened for the ordered server", async (t) => {
+  if (!(await hasLogind())) return t.skip("no logind");
+  await install(`User=root\nPAMName=login\nExecStart=sh -c "${WORK} & wait"`);
+  const driver = newDriver();
+  await driver.ask("start", command(`${CALLS.replace("demo", "front")}; sleep 1000`));
+  await until("its refusal", () => driver.exits.length > 0);
+  assert.deepEqual([(await driver.ask("stop")).value, await isRunning(WORK)], [null, false]);
+});
 
 test("G14: with hard proofs, the next daemon hears the later call of an ordered server", async () => {
   await machine.write(
