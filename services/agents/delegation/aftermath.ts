@@ -215,7 +215,7 @@ export class Aftermath {
     window.closing.abort();
     this.#window = null;
     for (const known of [this.#reach, this.#found])
-      for (const unit of known) if (!alive.includes(unit)) known.delete(unit);
+      for (const unit of known) if (!alive.includes(unit) && !this.#ofUsers.has(unit)) known.delete(unit);
   }
 
   async #sessionsIn({ from, steps }: Window, units: readonly string[], isOwn: (unit: string) => boolean) {
