@@ -82,7 +82,8 @@ test("X11: a disk stays reserved when the process that has it open is killed, al
     });
     // The spare need not be quick.
     process.kill(spare, "SIGSTOP");
-    await sh(`find /proc/[0-9]*/fd -lname ${device} 2>/dev/null | cut -d/ -f3 | xargs kill -KILL`);
+    // A brief child of the keeper has the disk too, and may have ended before the signal.
+    await sh(`find /proc/[0-9]*/fd -lname ${device} 2>/dev/null | cut -d/ -f3 | xargs kill -KILL || true`);
     await sh("while pgrep -f '^leasehold-disk .* killed '; do sleep 0.01; done");
     assert.ok(!(await isFree(device)));
     process.kill(spare, "SIGCONT");
