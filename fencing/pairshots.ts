@@ -6,7 +6,7 @@ import { type Farewell, farewellEvidence } from "./evidence.ts";
 import { isQueryDue, mayRepeat } from "./overdue.ts";
 import { expose, exposedAt, likelyBystanders } from "./pairbystanders.ts";
 import type { PairAct, PairFacts } from "./pairfacts.ts";
-import { eligibleNow, type Pair, takeoverPingQuorum, type Underway } from "./pairstate.ts";
+import { eligibleNow, missedSince, type Pair, takeoverPingQuorum, type Underway } from "./pairstate.ts";
 import {
   includes,
   judgeShot,
@@ -133,7 +133,7 @@ export function judgeShotNow(pair: Pair, facts: PairFacts, now: Millis): Verdict
   }
   const eligible = eligibleNow(pair, facts);
   if (!eligible.ok) return eligible;
-  const pingQuorum = takeoverPingQuorum(pair, facts);
+  const pingQuorum = takeoverPingQuorum(pair, facts, missedSince(pair, facts));
   return judgeShot(
     {
       self,

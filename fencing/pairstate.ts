@@ -175,12 +175,12 @@ export function phaseOf(pair: Pair, facts: PairFacts, now: Millis): PairPhase {
  * The ping quorum, from pings sent after the peer was last heard. Only the last `arbitration.rounds` rounds
  * count, because this node may have been cut off since. Several rounds tolerate a lost ping.
  */
-export const pingQuorumOf = (pair: Pair, facts: PairFacts): Verdict =>
+export const pingQuorumOf = (pair: Pair, facts: PairFacts, since = faultSince(pair, facts)): Verdict =>
   facts.heard === null && facts.arbitration.targets.length > 0
     ? refuse(
         `this daemon has never heard ${facts.peer}: switch that on, or see leasehold recover --help if it is lost`,
       )
-    : judgePingQuorum(targetsOf(pair, facts), pingQuorumSince(pair, facts));
+    : judgePingQuorum(targetsOf(pair, facts), Math.max(since, newestRounds(pair, facts)));
 
 /** Whether the peer's newest heartbeat says that it has missed one of this node's. */
 export const isMissedBy = (
@@ -196,8 +196,12 @@ function faultSince({ evidence, apartSince }: Pair, { heard, timing }: PairFacts
   return isMissedBy(heard, timing.heartbeat) ? heard.heardUsAt : heard.at;
 }
 
-const pingQuorumSince = (pair: Pair, facts: PairFacts): Millis =>
-  Math.max(faultSince(pair, facts), newestRounds(pair, facts));
+/** A cut follows the last heartbeat by up to a period, so a shot counts only the pings after a missed one. */
+export function missedSince(pair: Pair, facts: PairFacts): Millis {
+  const { heard, timing } = facts;
+  if (heard === null || heard.hearsUs) return faultSince(pair, facts) + 2 * timing.heartbeat;
+  return faultSince(pair, facts) + (isMissedBy(heard, timing.heartbeat) ? 1.5 * timing.heartbeat : 0);
+}
 
 const newestRounds = ({ pings }: Pair, { arbitration }: PairFacts): Millis =>
   (pings.rounds.at(-arbitration.rounds)?.at ?? Number.NEGATIVE_INFINITY) - 1;
@@ -232,12 +236,12 @@ const acceptedBy = (facts: PairFacts): readonly ProofKind[] =>
   judgeRisk(facts.risk).ok ? [...SOLO_PROOFS, "released", "guard"] : [...SOLO_PROOFS, "released"];
 
 /** The ping quorum, plus the comparison of scores unless the peer is proven off (R10). */
-export function takeoverPingQuorum(pair: Pair, facts: PairFacts): Verdict {
+export function takeoverPingQuorum(pair: Pair, facts: PairFacts, since?: Millis): Verdict {
   // The peer's score predates the silence, so ours may too. One lost ping then does not cost the first turn.
   const own = score(targetsOf(pair, facts), newestRounds(pair, facts));
   const peers = facts.heard?.report?.reached.length ?? null;
   const proof = judgeProof(pair.evidence, facts.peer, facts.peerIncarnation, ["fenced", "operator"]);
-  return judgeTakeover(pingQuorumOf(pair, facts), { own, peers }, proof.ok);
+  return judgeTakeover(pingQuorumOf(pair, facts, since), { own, peers }, proof.ok);
 }
 
 /** Whether this node may go solo now: immediately before the append. */

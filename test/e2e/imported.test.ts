@@ -1,14 +1,14 @@
 /** A pair that is set up only from heartbeat's files. The stories share it. */
 
 import assert from "node:assert/strict";
-import { appendFileSync, mkdirSync, writeFileSync } from "node:fs";
+import { appendFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { Lab } from "../lab/lab.ts";
 import { type Rack, raiseRack } from "../lab/power/rack.ts";
 import { Prompts } from "../lab/prompts.ts";
-import { inside, run, tryRun, until } from "../lab/shell.ts";
+import { inside, ip, run, tryRun, until } from "../lab/shell.ts";
 import { timingLines } from "../lab/times.ts";
 
 const built = (path: string): string => fileURLToPath(new URL(`../../${path}`, import.meta.url));
@@ -39,6 +39,11 @@ function servedBy(node: string): Promise<unknown> {
       inside(lab.plan.clientNamespace, ["timeout", "2", "bash", "--norc", "-c", get]),
     );
     return stdout.includes(`"10.77.0.${NODES.indexOf(node) + 1}"`) || null;
+  }).catch((error) => {
+    const log = readFileSync(join(lab.disk(node), "daemon.log"), "utf8")
+      .split("\n")
+      .slice(-20);
+    assert.fail([error.message, ...log].join("\n"));
   });
 }
 
@@ -99,8 +104,8 @@ test("hb_standby and hb_takeover move the groups that they name, and failback do
 
 test("when the holder is cut off, its peer switches it off by the imported device and serves", async () => {
   await servedBy("left");
-  for (const name of ["lan0", "hb0"])
-    await run(inside(lab.node("left").namespace, ["ip", "link", "set", name, "down"]));
+  // At once, or the group may move over the second link.
+  await ip(["link set lan0 down", "link set hb0 down"], lab.node("left").namespace);
   await servedBy("right");
   assert.ok(!lab.isOn("left"));
   assert.match(await old("right", "hb_standby", 1), /no other node can take web/);

@@ -172,6 +172,19 @@ test("a holder does not lose its turn when the first ping of a split is lost", (
   assert.equal(scene.shoots()?.type, "power");
 });
 
+test("a node that is cut off does not fire on pings from between the last heartbeat and the cut", () => {
+  const scene = new Scene().heard().leading();
+  scene.consider();
+  scene.pinged().consider();
+  scene.now += 30;
+  scene.pinged().set({ leads: null, leader: null });
+  scene.now += 120;
+  scene.consider();
+  assert.equal(scene.pinged([]).shoots(), undefined);
+  scene.now += 10;
+  assert.equal(scene.pinged().shoots()?.type, "power");
+});
+
 test("a confirmation is refused during an order, and does not take effect after it", () => {
   const scene = new Scene().lost();
   const shot = scene.shoots();
