@@ -15,7 +15,7 @@ import { ITSELF } from "./launchers.ts";
 const RUNS = "/run/systemd/units";
 const RUN_PREFIX = "invocation:";
 /** A scope or a trigger has no such link. */
-const TRANSIENT = "/run/systemd/transient";
+export const TRANSIENT = "/run/systemd/transient";
 /** What `systemd-run --on-active=` and its like make. It starts the service of its name, however much later. */
 const TRIGGER = /\.(timer|path|socket)$/;
 

@@ -161,8 +161,12 @@ function unitsNamedBy(words: readonly string[]): string[] {
 export interface Enabler {
   readonly cgroups: readonly string[];
   readonly tag: number;
+  /** By the boot-time clock. Otherwise now. */
+  readonly beganAt?: Millis;
   /** How long its calls count. */
   readonly lasts: Millis;
+  /** For so long, they also count after each later start of its unit. */
+  readonly youth?: Millis;
   /** Then only a link of the call itself counts, or an operator could never enable that unit. */
   readonly repeatsCalls: boolean;
   /** Whether the calls of this moment are another's. */
@@ -175,12 +179,13 @@ export interface Enabler {
 /** Until `over`, takes each unit out of the boot as soon as the member has enabled it. */
 export async function watchEnabling(member: Enabler, over: AbortSignal): Promise<void> {
   if (!hasSystemd() || over.aborted) return;
-  const [beganAt, beside] = [bootNow(), member.repeatsCalls ? 0 : BESIDE_MS];
+  const { beganAt = bootNow(), youth = 0 } = member;
   const until = beganAt + member.lasts;
   const reported = new Set<string>();
   async function undo(names: readonly string[], { pid, begunAt, words }: Call): Promise<void> {
-    const since =
-      Date.now() - bootNow() + (member.repeatsCalls ? Math.max(beganAt, begunAt - TICK_MS) : beganAt);
+    const isRepeated = member.repeatsCalls || bootNow() >= until;
+    const since = Date.now() - bootNow() + (isRepeated ? Math.max(beganAt, begunAt - TICK_MS) : beganAt);
+    const beside = isRepeated ? 0 : BESIDE_MS;
     for (let end = bootNow() + CALL_MS, isLast = false; !isLast; await wait(LOOK_MS, null, { ref: false })) {
       if (!existsSync(`/proc/${pid}`)) end = Math.min(end, bootNow() + beside);
       isLast = bootNow() >= end || over.aborted;
@@ -195,13 +200,14 @@ export async function watchEnabling(member: Enabler, over: AbortSignal): Promise
   }
   const listener = (call: Call): void => {
     const names = unitsNamedBy(call.words);
-    if (names.length === 0 || call.phase === "stop" || bootNow() >= until || member.isExempt?.()) return;
+    const counts = call.phase !== "stop" && (bootNow() < until || (youth > 0 && call.phase === "start"));
+    if (names.length === 0 || !counts || member.isExempt?.()) return;
     member.called(call.words.join(" "));
     undo(names, call).catch((error) =>
       member.warn(`what it has enabled may start at boot (${call.words.join(" ")}): ${messageOf(error)}`),
     );
   };
   await Promise.all(
-    member.cgroups.map((cgroup) => watchCalls(cgroup, { tag: member.tag, youth: 0, until, listener }, over)),
+    member.cgroups.map((cgroup) => watchCalls(cgroup, { tag: member.tag, youth, until, listener }, over)),
   );
 }

@@ -9,7 +9,7 @@ import type { Millis } from "../../../consensus/core/types.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { isPopulated } from "../cgroup.ts";
 import { hasSystemd } from "../systemctl.ts";
-import { monotonicNow, plainStates, runs, type UnitState, unitStates } from "../unit.ts";
+import { monotonicNow, plainStates, runs, unitStates } from "../unit.ts";
 import { Aftermath } from "./aftermath.ts";
 import { armedAmong, isOrder, makesUnit, namesToStart, needsOf, servicesAskedBy } from "./askedunits.ts";
 import {
@@ -26,8 +26,8 @@ import { type Call, watchCalls } from "./calls.ts";
 import { guestServerAskedBy } from "./guests.ts";
 import { LAUNCH_MS } from "./launchedwork.ts";
 import { launcherAskedBy, OF_USERS } from "./launchers.ts";
+import { OrderedUnits } from "./orderedunits.ts";
 import type { Trial } from "./resource.ts";
-import { tagTasks } from "./tasktags.ts";
 import { nameOfUserUnit, namesOrderedBy, userUnitsOrdered } from "./userunits.ts";
 
 const FIRST_LOOK_MS: Millis = 50;
@@ -52,8 +52,8 @@ interface Found {
   /** Those among them that only their time ties to the call. */
   readonly guessed: readonly string[];
   readonly isOpen: boolean;
-  /** Its new services, which may give further orders or open sessions. */
-  readonly begun: ReadonlyMap<string, UnitState>;
+  /** All that has begun with it, also tasks. */
+  readonly come: readonly string[];
 }
 
 /** With what those pull in. `since` is by systemd's clock. */
@@ -90,7 +90,7 @@ async function newUnitsOf(
     units: [...made, ...others, ...ofUsers],
     guessed: [...guessed, ...ofUsers.filter((unit) => !aftermath.foresees(unit))],
     isOpen: aftermath.isOpen || needed.some(([, { type, busy }]) => type === "oneshot" && busy),
-    begun: new Map(needed.filter(([unit]) => come.includes(unit) && unit.endsWith(".service"))),
+    come,
   };
 }
 
@@ -116,7 +116,7 @@ async function lookAt(
   return {
     units: [...ofSystem.units, ...named],
     guessed: ofSystem.guessed.filter((unit) => !named.includes(unit)),
-    begun: ofSystem.begun,
+    come: ofSystem.come,
     hasArrived:
       client in OF_USERS
         ? ofUsers.some(({ isAtWork }) => isAtWork)
@@ -130,8 +130,6 @@ export interface OpenRequests {
   /** When the watch began, by the boot-time clock. */
   readonly beganAt: Millis;
   readonly calls: readonly Request[];
-  /** Those of the ordered units, whose calls count too. */
-  readonly cgroups?: readonly string[];
 }
 
 export interface Requester extends Pick<Trial, "name" | "cgroup" | "runtimeDirectory" | "warn"> {
@@ -152,22 +150,22 @@ async function runsBefore(beganAt: Millis): Promise<UnitRuns> {
   return new Map([...all].filter(([unit]) => (states?.get(unit)?.startedAt ?? 0) < since));
 }
 
-/** Goes on with the watch of an earlier daemon. `spelt` are the units that the text of the start names. */
+/** Goes on with the watch of an earlier daemon, which has `noted` units. The text of the start has `spelt` others. */
 export async function resumeRequests(
   caller: Requester,
-  { beganAt, calls, cgroups = [] }: OpenRequests,
-  spelt: readonly string[],
+  { beganAt, calls }: OpenRequests,
+  { noted, spelt }: Readonly<Record<"noted" | "spelt", readonly string[]>>,
   over: AbortSignal,
 ): Promise<void> {
   const watch = watchRequests(caller, over, beganAt, await runsBefore(beganAt));
-  for (const cgroup of cgroups) watch.include(cgroup);
+  watch.noted(noted);
   for (const call of calls) watch.heard(call);
   watch.spelt(spelt);
 }
 
 export interface RequestWatch {
   heard(call: Request): void;
-  include(cgroup: string): void;
+  noted(units: readonly string[]): void;
   /** Takes the units which the member's text starts, because the watcher may miss a call. */
   spelt(units: readonly string[]): void;
 }
@@ -185,30 +183,25 @@ export function watchRequests(
   const ofUnits = Number.isFinite(lasts) ? lasts : OF_MONITORS_MS;
   const aftermath = new Aftermath({ runtimeDirectory, before, since, lasts: ofUnits, over, warn });
   const open = new Set<Request>();
-  const watched = new Set<string>();
+  const called = (call: Call): void => {
+    if (isRequest(call.words)) heard(call);
+  };
+  const ordered = new OrderedUnits({ runtimeDirectory, youth: ofUnits, heard: called, warn }, over);
   const notes = unnoted.get(name) ?? new Set();
   unnoted.set(name, notes);
 
-  const tell = (): void => caller.open({ beganAt, calls: [...open], cgroups: [...watched] });
-  function watch(cgroup: string, tag: number, end: Millis): void {
-    if (over.aborted || watched.has(cgroup)) return;
-    watched.add(cgroup);
-    const listener = (call: Call): void => {
-      if (isRequest(call.words) && bootNow() <= end) heard(call);
-    };
-    void watchCalls(cgroup, { tag, youth: 0, until: end, listener }, over);
-  }
+  const tell = (): void => caller.open({ beganAt, calls: [...open] });
   async function follow(call: Request): Promise<void> {
     if (!hasSystemd()) return seen([], []);
+    const end = Math.max(until, call.begunAt + ofUnits);
     for (let goesOn = true, pause = FIRST_LOOK_MS; goesOn; pause = LAUNCH_MS) {
       await wait(pause);
       // A slow login may keep the client from giving its order.
       const isCalling = existsSync(`/proc/${call.pid}`);
-      const { units, guessed, begun, hasArrived, isOpen } = await lookAt(call, aftermath, before, since);
+      const { units, guessed, come, hasArrived, isOpen } = await lookAt(call, aftermath, before, since);
       seen(units, guessed);
-      for (const { cgroup } of begun.values()) watch(cgroup, 0, Math.min(until, bootNow() + ofUnits));
-      await tagTasks(runtimeDirectory, new Map([...begun].filter(([unit]) => units.includes(unit))));
-      const mayGrow = (isOpen || (isCalling && !hasArrived)) && !over.aborted && bootNow() < until;
+      await ordered.include(units, come, call.begunAt - TICK_MS);
+      const mayGrow = (isOpen || (isCalling && !hasArrived)) && !over.aborted && bootNow() < end;
       goesOn = mayGrow || pause === FIRST_LOOK_MS;
     }
   }
@@ -244,10 +237,15 @@ export function watchRequests(
     const begunAt = beganAt + Math.min(...begun.map(([, { startedAt }]) => startedAt)) - since;
     heard({ words: ["systemctl", "start", ...begun.map(([unit]) => unit)], ids: [], begunAt });
   }
-  watch(caller.cgroup, caller.tag, until);
+  const listener = (call: Call): void => {
+    if (bootNow() <= until) called(call);
+  };
+  if (!over.aborted) void watchCalls(caller.cgroup, { tag: caller.tag, youth: 0, until, listener }, over);
   return {
     heard,
-    include: (cgroup) => watch(cgroup, 0, until),
+    noted(units) {
+      if (units.length > 0 && !over.aborted) keepNoting(() => ordered.include(units, [], beganAt));
+    },
     spelt(units) {
       if (units.length > 0 && hasSystemd()) keepNoting(() => followSpelt(units));
     },

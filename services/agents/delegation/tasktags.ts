@@ -13,6 +13,7 @@ import { RUNTIME_UNITS, systemctl } from "../systemctl.ts";
 import { attempt, emptyMember, hasDefaultSlack, OF_TASK, scopesOf, tagOf } from "../tags.ts";
 import { reloadSystemd, type UnitState } from "../unit.ts";
 import { sharedPoll } from "../unitpoll.ts";
+import { TRANSIENT } from "./begununits.ts";
 
 /** It sorts before a reservation, whose tag must win if the task becomes a member. */
 const DROP_IN = "zy-leasehold-task.conf";
@@ -44,14 +45,16 @@ export async function tagTasks(
   tasks: ReadonlyMap<string, UnitState>,
 ): Promise<void> {
   const changed: string[] = [];
-  for (const [unit, { cgroup, dropIns, file }] of tasks) {
-    const [tag, path] = [tagOfTask(runtimeDirectory, unit), join(RUNTIME_UNITS, `${unit}.d`, DROP_IN)];
+  for (const [unit, { cgroup, dropIns, file, startedAt }] of tasks) {
+    // There, systemd removes the file with the unit.
+    const folder = file === "transient" ? TRANSIENT : RUNTIME_UNITS;
+    const [tag, path] = [tagOfTask(runtimeDirectory, unit), join(folder, `${unit}.d`, DROP_IN)];
     // A name that a script has computed is learnt only from the call.
     for (const pid of processesIn(cgroup).filter(hasDefaultSlack))
       attempt(() => writeFileSync(`/proc/${pid}/timerslack_ns`, String(tag)), undefined);
     const isInForce =
       dropIns.includes(path) && attempt(() => readFileSync(path, "utf8"), "") === dropInWith(tag);
-    if (isInForce || file === "transient") continue;
+    if (isInForce || (file === "transient" && startedAt > 0)) continue;
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, dropInWith(tag));
     // systemd complains of any other mode at each reading.

@@ -1,10 +1,12 @@
 /** What a member has asked of a user's own systemd. Its processes show too little: they come late, or again (G14). */
 
-import { basename } from "node:path";
+import { basename, join } from "node:path";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { cgroupMount, endRemains, isPopulated } from "../cgroup.ts";
+import { userSlice } from "../tags.ts";
 import { monotonicNow } from "../unit.ts";
+import { slicePath } from "../unitstate.ts";
 import { namesInOrder } from "./askedunits.ts";
 import { STOP_ROUNDS } from "./begununits.ts";
 import { OF_USERS } from "./launchers.ts";
@@ -180,6 +182,22 @@ const cgroupsOf = (uid: number, { ControlGroup = "" }: State): string[] =>
   ControlGroup.includes(`/user@${uid}.service/`) && /^(\/[^./][^/]*)+\.service$/.test(ControlGroup)
     ? [cgroupMount() + ControlGroup]
     : [];
+
+/** Where those services and scopes run or will, by their names. A hung manager starts nothing, and is left out. */
+export async function cgroupsOfUserUnits(units: readonly UserUnit[]): Promise<[string, string][]> {
+  async function ofUser(uid: number): Promise<[string, string][]> {
+    const names = units.flatMap((each) =>
+      each.uid === uid && /^[^*]+\.(service|scope)$/.test(each.unit) ? each.unit : [],
+    );
+    const manager = join(userSlice(), `user-${uid}.slice`, `user@${uid}.service`);
+    return (await statesOf(uid, ["Id", "Slice"], names).catch(() => [])).flatMap(({ Id = "", Slice = "" }) =>
+      names.includes(Id) && /^[\w:\\-]+\.slice$/.test(Slice)
+        ? [[nameOfUserUnit({ uid, unit: Id }), join(manager, slicePath(Slice), Id)] as [string, string]]
+        : [],
+    );
+  }
+  return (await Promise.all([...new Set(units.map(({ uid }) => uid))].map(ofUser))).flat();
+}
 
 /** Those that run, or will. So does one whose manager runs and gives no answer. */
 export async function atWorkAmong(units: readonly UserUnit[]): Promise<UserUnit[]> {

@@ -71,11 +71,12 @@ export async function resumeNotes(
   hasStarted: boolean,
   over: AbortSignal,
 ): Promise<void> {
-  const { spec, openRequests } = deps.records.get(name) ?? {};
+  const { spec, openRequests, askedUnits: noted = [] } = deps.records.get(name) ?? {};
   if (spec === undefined || openRequests === undefined || isStorage(spec) || !hasSystemd()) return;
   const calls = isNoting(name) ? [] : openRequests.calls;
-  const isWatched = !over.aborted && bootNow() < openRequests.beganAt + 2 * spec.startTimeout;
+  const isWatched =
+    !over.aborted && (noted.length > 0 || bootNow() < openRequests.beganAt + 2 * spec.startTimeout);
   if (calls.length === 0 && hasStarted && !isWatched) return;
   const spelt = unitsStartedBy(await callsOfScript(spec));
-  await resumeRequests(requesterOf(deps, spec), { ...openRequests, calls }, spelt, over);
+  await resumeRequests(requesterOf(deps, spec), { ...openRequests, calls }, { noted, spelt }, over);
 }

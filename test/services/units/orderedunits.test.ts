@@ -1,134 +1,84 @@
-/** Nothing stays of the units that a member has had systemd start (G14). */
+/** A unit that a script with hard proofs has ordered acts for that script (G14). */
 import assert from "node:assert/strict";
-import { test } from "node:test";
-import { machine, newDriver, until } from "./machine.ts";
-import { CALLS, command, isRunning, MARKING, script } from "./members.ts";
+import { afterEach, test } from "node:test";
+import { machine, newDriver, startUserManager, until } from "./machine.ts";
+import { CALLS, hasLogind, isRunning, MARKING, script } from "./members.ts";
 
-test("G14: the workers of a unit with KillMode=process end with it, at a refusal and at a stop", async () => {
-  await machine.write(
-    "/etc/systemd/system/sheds.service",
-    '[Service]\nKillMode=process\nExecStart=sh -c "sleep 3488 & wait"\n',
-  );
-  const [driver, calls, [start, ...rest]] = [newDriver(), CALLS.replace("demo", "sheds"), MARKING];
-  await driver.ask("start", await script(`${calls}; ${start}`, ...rest, "hard"));
-  assert.equal(await isRunning("sleep 3488"), true);
-  await driver.ask("stop");
-  assert.equal(await isRunning("sleep 3488"), false);
-  await driver.ask("start", command(`${calls}; sleep 1000`));
-  await until("its refusal", () => driver.exits.length > 0);
-  await driver.ask("stop");
-  assert.equal(await isRunning("sleep 3488"), false);
-});
+const WORK = "/usr/bin/sleep 3471";
+const workerFor = (target: string) => `[Service]\nExecStart=${WORK}\n[Install]\nWantedBy=${target}.target\n`;
+const write = (unit: string, text: string) => machine.write(`/etc/systemd/system/${unit}`, text);
+const hardScript = (start: string) => script(`${start}; ${MARKING[0]}`, MARKING[1], MARKING[2], "hard");
+const outputOf = async (line: string) => (await machine.tryRun(["sh", "-c", line])).stdout;
+/** A busy machine may hide one call from the watcher. */
+const thrice = (call: string): string => `for i in 1 2 3; do ${call}; sleep 0.2; done`;
 
-test("G14: with hard proofs, a task that a script's unit pulls in ends with it if it has left a daemon", async () => {
-  const task = '[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=sh -c "sleep 3489 &"\n';
-  await machine.write("/etc/systemd/system/forks.service", task);
-  await machine.write(
-    "/etc/systemd/system/top.service",
-    "[Unit]\nWants=forks.service\n[Service]\nExecStart=sleep 999\n",
-  );
-  const [driver, [start, ...rest]] = [newDriver(), MARKING];
-  await driver.ask("start", await script(`${CALLS.replace("demo", "top")}; ${start}`, ...rest, "hard"));
-  assert.equal(await isRunning("sleep 3489"), true);
-  await driver.ask("stop");
-  assert.equal(await isRunning("sleep 3489"), false);
-});
-
-/** Their stop takes a while, and that of the first starts the last. */
-async function installServers(): Promise<void> {
-  for (const [i, unit] of ["one", "two", "three", "after"].entries()) {
-    const head = i === 0 ? "[Unit]\nOnSuccess=after.service\n" : "";
-    const text = `${head}[Service]\nExecStart=sleep ${3501 + i}\nExecStop=sleep 1\n`;
-    await machine.write(`/etc/systemd/system/${unit}.service`, text);
-  }
+/** The program of the ordered unit. It acts after the aftermath of the order, and its text is not read. */
+async function install(acts: string): Promise<void> {
+  await machine.write("/run/acts", `sleep 4; system q(${acts}); open my $done, ">/run/done"; sleep 1000`);
+  await write("front.service", "[Service]\nExecStart=perl /run/acts\n");
+  await write("worker.service", workerFor("multi-user"));
+  await machine.run(["sh", "-c", "rm -f /run/done; systemctl daemon-reload"]);
 }
 
-test("G14: a refusal stops each unit that the member has asked for meanwhile, and their followers", async () => {
-  await installServers();
+async function endsWithScript(start: string): Promise<void> {
   const driver = newDriver();
-  const calls = ["one", "two", "three"].map((unit) => CALLS.replace("demo", `--no-block ${unit}`));
-  await driver.ask("start", command(`${calls.join("; ")}; sleep 1000`));
-  await until("its refusal", () => driver.exits.length > 0);
+  assert.equal((await driver.ask("start", await hardScript(start))).value, null);
+  await until("its work", async () => (await outputOf("ls /run/done")) !== "" && isRunning(WORK));
   assert.equal((await driver.ask("stop")).value, null);
-  assert.equal((await machine.tryRun(["pgrep", "-af", "sleep 350[0-9]"])).stdout, "");
+  assert.equal(await isRunning(WORK), false);
+}
+
+afterEach(() => machine.tryRun(["sh", "-c", `systemctl disable --now worker front; pkill -fx '${WORK}'`]));
+
+test("G14: an ordered server enables no unit", async () => {
+  await install(`${thrice("systemctl enable worker")}; ${thrice("systemctl start worker")}`);
+  await endsWithScript(CALLS.replace("demo", "front"));
+  assert.equal(await outputOf("systemctl is-enabled worker"), "disabled\n");
 });
 
-test("G14: with hard proofs, the stop also ends a unit's follower, and what a task's text has started", async () => {
-  await installServers();
-  await machine.write(
-    "/etc/systemd/system/asks.service",
-    "[Service]\nType=oneshot\nExecStart=systemctl start two\n",
-  );
-  const [driver, [start, ...rest]] = [newDriver(), MARKING];
-  await driver.ask("start", await script(`${CALLS.replace("demo", "one asks")}; ${start}`, ...rest, "hard"));
-  assert.equal(await isRunning("sleep 3502"), true);
-  assert.equal((await driver.ask("stop")).value, null);
-  assert.equal((await machine.tryRun(["pgrep", "-af", "sleep 350[0-9]"])).stdout, "");
+test("G14: the call from an ordered server's session counts", async (t) => {
+  if (!(await hasLogind())) return t.skip("no logind");
+  await install(`su - -c "${thrice("systemctl start worker")}"`);
+  await endsWithScript(CALLS.replace("demo", "front"));
 });
 
-const WORK = "sleep 3490";
-for (const [how, order] of [
-  ["behind a slow wrapper", "start front"],
-  ["on this machine by its name", "-M .host start plain"],
-  ["as what a transient unit wants", "run -p Wants=plain.service true"],
-  ["as what a transient unit leaves", `run -p KillMode=process sh -c '${WORK} &'`],
-  ["as what a unit's main process leaves", "start leaves"],
-  ["by a server's preparation", "start calls"],
-  ["by a server's timer", "start arms"],
-  ["with its own socket", "start listens"],
+for (const [kind, order] of [
+  ["an ordered", CALLS.replace("demo", "timed.timer")],
+  ["a transient", thrice("systemd-run --on-active=3 --timer-property=AccuracySec=1ms -u job perl /run/acts")],
 ] as const)
-  test(`G14: a server that is ordered ${how} ends with a script, and a command is refused for it`, async () => {
-    for (const [unit, text] of Object.entries({
-      plain: `[Service]\nExecStart=${WORK}\n`,
-      leaves: `[Service]\nKillMode=process\nExecStart=sh -c "${WORK} &"\n`,
-      slow: `[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=sh -c "sleep 2; ${WORK} &"\n`,
-      calls: "[Service]\nExecStartPre=systemctl start plain\nExecStart=sleep 999\n",
-      arms: "[Unit]\nWants=plain.timer\n[Service]\nExecStart=sleep 999\n",
-      listens: `[Unit]\nRequires=listens.socket\n[Service]\nExecStart=${WORK}\n`,
-      front: "[Unit]\nWants=slow.service\nAfter=slow.service\n[Service]\nExecStart=sleep 999\n",
-    }))
-      await machine.write(`/etc/systemd/system/${unit}.service`, text);
-    await machine.write("/etc/systemd/system/plain.timer", "[Timer]\nOnActiveSec=1ms\nAccuracySec=1ms\n");
-    await machine.write("/etc/systemd/system/listens.socket", "[Socket]\nListenStream=/run/listens\n");
-    const call = `$(echo /usr/bin/system)${order.startsWith("run") ? "d-" : "ctl "}${order}`;
-    const [driver, [start, ...rest]] = [newDriver(), MARKING];
-    const calls = `for i in 1 2 3; do ${call}; sleep 0.2; done`;
-    await driver.ask("start", await script(`${calls}; ${start}`, ...rest, "hard"));
-    assert.equal(await isRunning(WORK), true);
-    assert.equal((await driver.ask("stop")).value, null);
-    assert.equal(await isRunning(WORK), false, "after the script");
-    await driver.ask("start", command(`${calls}; sleep 1000`));
-    await until("its refusal", () => driver.exits.length > 0);
-    assert.equal((await driver.ask("stop")).value, null);
-    assert.equal(await isRunning(WORK), false, "after the command");
-    assert.doesNotMatch(
-      (await machine.tryRun(["systemctl", "is-active", "slow", "front", "plain.timer", "listens.socket"]))
-        .stdout,
-      /^activ/m,
-    );
+  test(`G14: the session of ${kind} timer's job ends with the script`, async (t) => {
+    if (!(await hasLogind())) return t.skip("no logind");
+    await write("timed.service", "[Service]\nExecStart=perl /run/acts\n");
+    await write("timed.timer", "[Timer]\nOnActiveSec=3\nAccuracySec=1ms\n");
+    await install(`su - -c "setsid -f ${WORK}"`);
+    await endsWithScript(order);
   });
 
-test("G14: with hard proofs, a transient unit that awaits its next try ends with the script", async () => {
-  const call = "/usr/bin/systemd-run -u again -p Restart=always -p RestartSec=1h false";
-  const [driver, [start, ...rest]] = [newDriver(), MARKING];
-  await driver.ask(
-    "start",
-    await script(`for i in 1 2 3; do ${call}; sleep 0.2; done; ${start}`, ...rest, "hard"),
-  );
+test("G14: the call of an ordered trigger's job counts, however late it runs", async () => {
+  await write("front.path", "[Path]\nPathExists=/run/due\n");
+  await install(thrice("systemctl start worker"));
+  const { spec } = await hardScript(CALLS.replace("demo", "front.path"));
+  const [driver, startTimeout] = [newDriver(), 5000];
+  assert.equal((await driver.ask("start", { spec: { ...spec, startTimeout } })).value, null);
+  await machine.run(["sh", "-c", `sleep ${(2 * startTimeout) / 1000}; : >/run/due`]);
+  await until("its work", async () => (await outputOf("ls /run/done")) !== "");
   assert.equal((await driver.ask("stop")).value, null);
-  assert.doesNotMatch((await machine.tryRun(["systemctl", "is-active", "again"])).stdout, /^activ/);
+  assert.equal(await isRunning(WORK), false);
 });
 
-test("G14: a script that is refused for a server leaves no timer of that server", async () => {
-  await machine.write("/etc/systemd/system/nightly.service", `[Service]\nExecStart=${WORK}\n`);
-  await machine.write("/etc/systemd/system/nightly.timer", "[Timer]\nOnActiveSec=1h\n");
-  await machine.write(
-    "/etc/systemd/system/app.service",
-    "[Unit]\nWants=nightly.timer\n[Service]\nExecStart=sleep 999\n",
-  );
+test("G14: the call of a unit that was ordered from a user's systemd counts", async (t) => {
+  const uid = await startUserManager(t);
+  if (uid === null) return;
+  t.after(() => machine.run(["systemctl", "stop", `user@${uid}`]));
+  await install(`${thrice("systemctl --user enable --now worker")}; : >/run/user/${uid}/due`);
+  await machine.write("/etc/systemd/user/front.service", "[Service]\nExecStart=perl /run/acts\n");
+  await machine.write("/etc/systemd/user/worker.service", workerFor("default"));
+  const systemctl = `setpriv --reuid ${uid} env XDG_RUNTIME_DIR=/run/user/${uid} systemctl --user`;
   const driver = newDriver();
-  const spec = await script(CALLS.replace("demo", "app"), "systemctl stop app", "systemctl is-active app");
-  assert.match(String((await driver.ask("start", spec)).value), /it has systemd run app\.service/);
+  await driver.ask("start", await hardScript(thrice(`${systemctl} start front`)));
+  await until("its work", async () => (await outputOf(`ls /run/user/${uid}/due`)) !== "");
+  assert.equal(await isRunning(WORK), true);
   assert.equal((await driver.ask("stop")).value, null);
-  assert.equal((await machine.tryRun(["systemctl", "is-active", "nightly.timer"])).stdout, "inactive\n");
+  assert.equal(await isRunning(WORK), false);
+  assert.equal(await outputOf(`${systemctl} is-enabled worker`), "disabled\n");
 });
