@@ -167,7 +167,7 @@ export class Aftermath {
     const { before, over, lasts } = this.#scene;
     if (this.#window === null) {
       const closing = new AbortController();
-      const callers = new OtherCallers(before, closing.signal);
+      const callers = new OtherCallers(before, at, closing.signal);
       this.#window = { from: at, callers, closing, older: new Set(), steps: [], orderedAt: at, clients: [] };
       if (over.aborted) closing.abort();
     }

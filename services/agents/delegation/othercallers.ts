@@ -1,25 +1,47 @@
 /** Tells the units that other programs ask for from those that come with a member's order (G14). */
+import { existsSync } from "node:fs";
 import { basename } from "node:path";
+import type { Millis } from "../../../consensus/core/types.ts";
+import { cgroupMount } from "../cgroup.ts";
 import { hasOwnGuard } from "../reserved.ts";
 import { plainStates } from "../unit.ts";
 import { isOrder, reachOf } from "./askedunits.ts";
 import { asksFor, type BegunUnit, isLogin, isMachinesOwn, isTransient, type UnitRuns } from "./begununits.ts";
 import { ANYWHERE, type Call, watchCalls } from "./calls.ts";
-import { isOpenedByProgram } from "./launchers.ts";
+import { isOpenedByProgram, loginFactOf } from "./launchers.ts";
 import { namesOrderedBy, type UserUnit, userUnitsOrdered } from "./userunits.ts";
+
+/** Those that open sessions for people and for their own jobs. */
+const LOGIN_SERVERS = /^(sshd?|dropbear|crond?|atd)$/;
+
+/**
+ * Whether no unit that has begun since `from` can have moved a process there. systemd forgets a scope when it ends, so
+ * one of which nothing is known may be the order's.
+ */
+function isStrangersScope(cgroup: string, from: Millis): boolean {
+  const unit = basename(cgroup);
+  if (!isLogin(unit)) return !isTransient(unit) && existsSync(cgroupMount() + cgroup);
+  const [service, openedAt] = [
+    loginFactOf(cgroup, "SERVICE"),
+    Number(loginFactOf(cgroup, "MONOTONIC")) / 1000,
+  ];
+  return service !== "" && !isOpenedByProgram(cgroup) && (LOGIN_SERVERS.test(service) || openedAt < from);
+}
 
 export class OtherCallers {
   readonly #before: UnitRuns;
   readonly #calls = new Map<string, Call>();
   readonly #reach = new Map<string, readonly string[]>();
+  readonly #strangersScopes = new Set<string>();
 
-  /** `before`: the units that are older than the member's start. */
-  constructor(before: UnitRuns, over: AbortSignal) {
+  /** `before`: the units that are older than the member's start. `from`: the order's time, by systemd's clock. */
+  constructor(before: UnitRuns, from: Millis, over: AbortSignal) {
     this.#before = before;
     const listener = (call: Call): void => {
       const { words, cgroup } = call;
-      if (isOrder(words) || basename(words[0] ?? "") === "run0" || words.includes("--user"))
-        this.#calls.set(`${cgroup} ${words.join(" ")}`, call);
+      if (!(isOrder(words) || basename(words[0] ?? "") === "run0" || words.includes("--user"))) return;
+      this.#calls.set(`${cgroup} ${words.join(" ")}`, call);
+      if (cgroup.endsWith(".scope") && isStrangersScope(cgroup, from)) this.#strangersScopes.add(cgroup);
     };
     void watchCalls(ANYWHERE, { tag: 0, youth: 0, until: Number.POSITIVE_INFINITY, listener }, over);
   }
@@ -29,9 +51,11 @@ export class OtherCallers {
     const unit = basename(cgroup);
     if (ordered.has(unit) || cgroup === "" || isOpenedByProgram(cgroup)) return false;
     if (this.#before.has(unit) || hasOwnGuard(unit)) return true;
-    // `systemd-run --scope` may be read after it has moved into its scope.
-    if (unit.endsWith(".scope") && isTransient(unit)) return isLogin(unit);
-    if (!unit.endsWith(".service")) return !/\.service\/(?!leasehold\/)/.test(cgroup);
+    if (!unit.endsWith(".service"))
+      return (
+        !/\.service\/(?!leasehold\/)/.test(cgroup) &&
+        (!unit.endsWith(".scope") || this.#strangersScopes.has(cgroup))
+      );
     const state = (await plainStates([unit])).get(unit);
     const isTriggered = state?.triggers.some((each) => !ordered.has(each)) === true;
     return isTriggered || (state !== undefined && isMachinesOwn(unit, state));

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { has, machine, newDriver, startUserManager, until } from "./machine.ts";
-import { CALLS, command, isRunning, MARKING, script } from "./members.ts";
+import { CALLS, command, hasLogind, isRunning, MARKING, script } from "./members.ts";
 
 const WORK = "/usr/bin/sleep 3499";
 const MANAGER = "org.freedesktop.systemd1 /org/freedesktop/systemd1 org.freedesktop.systemd1.Manager";
@@ -245,6 +245,31 @@ test("G14: with hard proofs, an order counts that a slow login has held up", asy
   const [driver, [start, ...rest]] = [newDriver(), MARKING];
   await driver.ask("start", await script(`systemd-run --user -M worker@ ${WORK}; ${start}`, ...rest, "hard"));
   await until("the service", () => isRunning(WORK));
+  assert.equal((await driver.ask("stop")).value, null);
+  assert.equal(await isRunning(WORK), false);
+});
+
+test("G14: with hard proofs, the call from an ordered unit's brief session is no stranger's", async (t) => {
+  const user = await userManager(t);
+  if (user === null) return;
+  if (!(await hasLogind())) return t.skip("no logind");
+  t.after(() => machine.run(["systemctl", "stop", "front"]));
+  const [start, ...rest] = MARKING;
+  // The session has no tag, as in a unit's first moments, and the node looks only when it has ended.
+  const order = `echo 50000 >/proc/self/timerslack_ns; ${user.as} systemctl --user restart plain`;
+  const pause = (signal: string) => `ExecStartPre=pkill -${signal} -f ^[^.]*node.*unitdriver`;
+  const steps = [
+    "ExecStartPre=sleep 2",
+    pause("STOP"),
+    `ExecStartPre=su - -c "${order}"`,
+    "ExecStartPre=sleep 1",
+  ];
+  const front = ["[Service]", ...steps, pause("CONT"), "ExecStart=sleep 999\n"].join("\n");
+  await machine.write("/etc/systemd/system/front.service", front);
+  await machine.run(["systemctl", "daemon-reload"]);
+  const driver = newDriver();
+  await driver.ask("start", await script(`systemctl start front; ${start}`, ...rest, "hard"));
+  assert.equal(await isRunning(WORK), true);
   assert.equal((await driver.ask("stop")).value, null);
   assert.equal(await isRunning(WORK), false);
 });
