@@ -236,8 +236,8 @@ export class Aftermath {
 
   async #lookAtUsers({ from, callers, steps }: Window, isOwn: (unit: string) => boolean): Promise<void> {
     const theirs = await callers.inUsersManagers(new Set([...this.#reach, ...this.#found]));
-    if (!theirs.hasCalled)
-      for (const unit of await disableOfUsersSince(from)) this.#scene.warn(describeDisabled(unit));
+    for (const unit of await disableOfUsersSince(from, theirs.names))
+      this.#scene.warn(describeDisabled(unit));
     const begunAt = bootNow() - (monotonicNow() - from);
     const scopes = ownUserScopesSince(begunAt, this.#scene.runtimeDirectory, isOwn);
     for (const each of [...(await userUnitsBegunSince(from)), ...scopes])

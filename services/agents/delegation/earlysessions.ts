@@ -7,7 +7,7 @@ import { systemctl } from "../systemctl.ts";
 import { allScopes, attempt, hasDefaultSlack, membersIn, tagOf } from "../tags.ts";
 import { monotonicNow, sharedStates } from "../unit.ts";
 import { paragraphsOf, property } from "../unitstate.ts";
-import { isOpenedByProgram, loginFactOf, mayBeOpenedFrom } from "./launchers.ts";
+import { isOpenedByProgram, loginFactOf, originOf } from "./launchers.ts";
 
 /** A run that begins this long after its unit became known has its tag. */
 const TAGGED_MS: Millis = 10_000;
@@ -30,7 +30,7 @@ function mayHaveOpened({ cgroup, knownAt, taggedAt }: AddedUnit, shown: string, 
     : timeOf("StateChange");
   const until = Math.min(endedAt, knownAt + TAGGED_MS, ...taggedAt.filter((at) => at > from));
   if (from === 0 || openedAt < from || openedAt > until) return false;
-  return mayBeOpenedFrom(scope, (opener) => basename(opener) === basename(cgroup));
+  return basename(originOf(scope) ?? cgroup) === basename(cgroup);
 }
 
 export class EarlySessions {

@@ -105,10 +105,10 @@ async function removeLink(link: string): Promise<void> {
   await folder?.sync().finally(() => folder.close());
 }
 
-async function disableOfUser(uid: number, names: readonly string[], since: number): Promise<string[]> {
-  const links = await linksFor(names, await newLinksIn(uid, since), (unit) =>
-    order(uid, ["cat", "--", unit]),
-  );
+const linksOfUser = (uid: number, names: readonly string[], links: readonly string[]): Promise<string[]> =>
+  linksFor(names, links, (unit) => order(uid, ["cat", "--", unit]));
+
+async function disableOfUser(uid: number, links: readonly string[]): Promise<string[]> {
   if (links.length === 0) return [];
   const started = await startedByManager(uid);
   const followed = links.filter((link) => started.has(ownerOf(link)));
@@ -122,8 +122,9 @@ async function disableAgain(
   names: readonly string[],
   since: number,
 ): Promise<string[]> {
-  if (call.includes("--user"))
-    return (await Promise.all(usersWithManager().map((uid) => disableOfUser(uid, names, since)))).flat();
+  const ofUser = async (uid: number) =>
+    disableOfUser(uid, await linksOfUser(uid, names, await newLinksIn(uid, since)));
+  if (call.includes("--user")) return (await Promise.all(usersWithManager().map(ofUser))).flat();
   const links = await newLinksOf(names, since, call.includes("--global") ? OF_ALL_USERS : UNITS);
   await Promise.all(links.map(removeLink));
   return links.map(unitOf);
@@ -142,17 +143,25 @@ export async function disableSince(units: readonly string[], from: Millis): Prom
   return [...new Set(disabled)];
 }
 
-/** The same for all such links in users' managers. One that hangs is left out. */
-export async function disableOfUsersSince(from: Millis): Promise<string[]> {
+/** The same for all such links in users' managers, except those of the `spared`. One that hangs enables nothing. */
+export async function disableOfUsersSince(from: Millis, spared: readonly string[]): Promise<string[]> {
   const since = wallTimeOf(from);
-  const ofUser = async (uid: number) => disableOfUser(uid, (await newLinksIn(uid, since)).map(unitOf), since);
+  async function ofUser(uid: number): Promise<string[]> {
+    const links = await newLinksIn(uid, since);
+    const others = await linksOfUser(uid, spared, links);
+    return disableOfUser(
+      uid,
+      links.filter((link) => !others.includes(link)),
+    );
+  }
   return (await Promise.all(usersWithManager().map((uid) => ofUser(uid).catch(() => [])))).flat();
 }
 
 export const describeDisabled = (unit: string): string =>
   `it has enabled ${unit}, which is disabled again; enable it yourself if each node may run it`;
 
-function unitsNamedBy(words: readonly string[]): string[] {
+/** Those that a call enables or starts. Pure. */
+export function unitsNamedBy(words: readonly string[]): string[] {
   const verb = basename(words[0] ?? "") === "systemctl" ? words.findIndex((word) => ENABLES.test(word)) : -1;
   if (verb >= 0) return words.slice(verb + 1).map((word) => basename(word));
   return words.includes("--user") ? namesInOrder(words) : namesToStart(words);

@@ -46,11 +46,11 @@ export function loginFactOf(
 export const isOpenedByProgram = (scope: string): boolean =>
   /^(su|sudo|runuser)(-[li])?$/.test(loginFactOf(scope, "SERVICE"));
 
-/** False if the session's opener is seen to be the child of a process in another cgroup. */
-export function mayBeOpenedFrom(scope: string, isMeant: (cgroup: string) => boolean): boolean {
+/** The cgroup of the parent of the session's opener, while both live. */
+export function originOf(scope: string): string | undefined {
   const leader = Number(loginFactOf(scope, "LEADER"));
   const parent = basename(cgroupOf(leader)) === basename(scope) ? processOf(leader)?.parent : undefined;
-  return parent === undefined || parent === 1 || isMeant(cgroupOf(parent));
+  return parent === undefined || parent === 1 ? undefined : cgroupOf(parent);
 }
 
 export const ITSELF = "the program itself as a command or a unit";

@@ -8,7 +8,8 @@ import { plainStates } from "../unit.ts";
 import { isOrder, reachOf } from "./askedunits.ts";
 import { asksFor, type BegunUnit, isLogin, isMachinesOwn, isTransient, type UnitRuns } from "./begununits.ts";
 import { ANYWHERE, type Call, watchCalls } from "./calls.ts";
-import { isOpenedByProgram, loginFactOf } from "./launchers.ts";
+import { unitsNamedBy } from "./enabledunits.ts";
+import { isOpenedByProgram, loginFactOf, originOf } from "./launchers.ts";
 import { namesOrderedBy, type UserUnit, userUnitsOrdered } from "./userunits.ts";
 
 /** Those that open sessions for people and for their own jobs. */
@@ -38,9 +39,12 @@ export class OtherCallers {
   constructor(before: UnitRuns, from: Millis, over: AbortSignal) {
     this.#before = before;
     const listener = (call: Call): void => {
-      const { words, cgroup } = call;
+      const { words } = call;
       if (!(isOrder(words) || basename(words[0] ?? "") === "run0" || words.includes("--user"))) return;
-      this.#calls.set(`${cgroup} ${words.join(" ")}`, call);
+      // A member's own session has its tag, and its own watch.
+      const origin = isOpenedByProgram(call.cgroup) ? originOf(call.cgroup) : undefined;
+      const cgroup = origin === undefined || /\/leasehold/.test(origin) ? call.cgroup : origin;
+      this.#calls.set(`${cgroup} ${words.join(" ")}`, { ...call, cgroup });
       if (cgroup.endsWith(".scope") && isStrangersScope(cgroup, from)) this.#strangersScopes.add(cgroup);
     };
     void watchCalls(ANYWHERE, { tag: 0, youth: 0, until: Number.POSITIVE_INFINITY, listener }, over);
@@ -61,20 +65,20 @@ export class OtherCallers {
     return isTriggered || (state !== undefined && isMachinesOwn(unit, state));
   }
 
-  /** Whether a stranger has called a user's manager, and the units that it has started there. */
+  /** The units that strangers have started in users' managers, and the names in all their orders there. */
   async inUsersManagers(ordered: ReadonlySet<string>) {
     const units: UserUnit[] = [];
-    let hasCalled = false;
+    const names: string[] = [];
     for (const { words, ids, begunAt, cgroup } of this.#calls.values()) {
       const isQuestion = !words.some((word) =>
         /^(-|\w+-)?(re)?(start|enable|preset)$|systemd-run$|^add-/.test(word),
       );
       if (!words.includes("--user") || isQuestion || !(await this.#isKnown(cgroup, ordered))) continue;
-      hasCalled = true;
+      names.push(...unitsNamedBy(words));
       const found = await userUnitsOrdered(basename(words[0]!), namesOrderedBy(words, ids[0]), begunAt);
       units.push(...found.filter(({ isOwn }) => isOwn));
     }
-    return { hasCalled, units };
+    return { names, units };
   }
 
   /** Those of the units that others have asked for, also by way of `theirs`. Throws if systemd does not answer. */

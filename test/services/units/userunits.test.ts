@@ -273,3 +273,24 @@ test("G14: with hard proofs, the call from an ordered unit's brief session is no
   assert.equal((await driver.ask("stop")).value, null);
   assert.equal(await isRunning(WORK), false);
 });
+
+test("G14: of the links that a user gets beside an order, those of a stranger's session stay", async (t) => {
+  const user = await userManager(t);
+  if (user === null) return;
+  if (!(await hasLogind())) return t.skip("no logind");
+  t.after(() => machine.run(["sh", "-c", "systemctl stop front puppet; rm -rf ~worker/.config /run/begun"]));
+  await machine.write("/etc/systemd/user/other.service", UNITS["plain.service"].replace(WORK, "sleep 3497"));
+  // The watcher does not know this program.
+  await machine.run(["install", "/bin/systemctl", "/run/order"]);
+  const steps = ["touch /run/begun", "sleep 5", `${user.as} /run/order --user enable --now plain`];
+  const front = `[Service]\n${steps.map((step) => `ExecStartPre=${step}\n`).join("")}ExecStart=sleep 999\n`;
+  await machine.write("/etc/systemd/system/front.service", front);
+  const enable = `su - -c "${user.as} systemctl --user enable --now other; sleep 1000"`;
+  const ofPuppet = `until [ -e /run/begun ]; do sleep 0.1; done; sleep 2; ${enable}; :`;
+  await machine.run(["sh", "-c", `systemctl daemon-reload; systemd-run -u puppet sh -c '${ofPuppet}'`]);
+  const [driver, [start, ...rest]] = [newDriver(), MARKING];
+  await driver.ask("start", await script(`systemctl start front; ${start}`, ...rest, "hard"));
+  assert.equal((await driver.ask("stop")).value, null);
+  assert.deepEqual([await isRunning(WORK), await isRunning("sleep 3497")], [false, true]);
+  assert.equal(await machine.run(["sh", "-c", "ls ~worker/.config/systemd/user/*.wants"]), "other.service\n");
+});
