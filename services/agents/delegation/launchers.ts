@@ -46,11 +46,12 @@ export function loginFactOf(
 export const isOpenedByProgram = (scope: string): boolean =>
   /^(su|sudo|runuser)(-[li])?$/.test(loginFactOf(scope, "SERVICE"));
 
-/** The cgroup of the parent of the session's opener, while both live. */
+/** The cgroup of the parent of the session's opener, while both live. The root for one outside this container. */
 export function originOf(scope: string): string | undefined {
   const leader = Number(loginFactOf(scope, "LEADER"));
   const parent = basename(cgroupOf(leader)) === basename(scope) ? processOf(leader)?.parent : undefined;
-  return parent === undefined || parent === 1 ? undefined : cgroupOf(parent);
+  if (parent === undefined || parent === 1) return undefined;
+  return parent === 0 ? "/" : cgroupOf(parent);
 }
 
 export const ITSELF = "the program itself as a command or a unit";
