@@ -34,8 +34,8 @@ const FIRST_LOOK_MS: Millis = 50;
 /** The start time of a process is this coarse. */
 const TICK_MS: Millis = 20;
 
-/** For how long after its start the calls of a monitor's unit count. It may run the work of others, as cron does. */
-const OF_MONITORS_MS: Millis = 60_000;
+/** For at least so long after its start, the calls of an ordered unit count. */
+const OF_UNITS_MS: Millis = 60_000;
 
 /** By the member. Each resolves when one of its requests is noted, and throws if systemd does not answer. */
 const unnoted = new Map<string, Set<() => Promise<void>>>();
@@ -180,7 +180,7 @@ export function watchRequests(
   const before = new Map([...older].filter(([unit]) => !caller.ofOthers.includes(unit)));
   const since = monotonicNow() - (bootNow() - beganAt);
   const until = beganAt + lasts;
-  const ofUnits = Number.isFinite(lasts) ? lasts : OF_MONITORS_MS;
+  const ofUnits = Math.max(Number.isFinite(lasts) ? lasts : 0, OF_UNITS_MS);
   const aftermath = new Aftermath({ runtimeDirectory, before, since, lasts: ofUnits, over, warn });
   const open = new Set<Request>();
   const called = (call: Call): void => {

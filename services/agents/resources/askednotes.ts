@@ -35,14 +35,19 @@ export const unitsOfOthers = (records: ResourceRecords, name: string): string[] 
       spec.name === name || phase === "stopping" ? [] : sureAmong(noted),
     );
 
+function amend(
+  records: ResourceRecords,
+  name: string,
+  change: (record: ResourceRecord) => Partial<ResourceRecord>,
+): void {
+  const record = records.get(name);
+  if (record !== undefined) records.put({ ...record, ...change(record) });
+}
+
 /** For the calls of its start, and of the daemons that this leaves. */
 export function requesterOf(deps: Deps, spec: ResourceSpec): Requester {
   const { records, runtimeDirectory } = deps;
   const { name } = spec;
-  const amend = (change: (record: ResourceRecord) => Partial<ResourceRecord>): void => {
-    const record = records.get(name);
-    if (record !== undefined) records.put({ ...record, ...change(record) });
-  };
   return {
     name,
     runtimeDirectory,
@@ -54,9 +59,24 @@ export function requesterOf(deps: Deps, spec: ResourceSpec): Requester {
     seen(askedUnits, guessedUnits) {
       // An agent of storage may bring up a daemon that serves the whole machine.
       const more = isStorage(spec) ? {} : { askedUnits, guessedUnits };
-      amend((record) => ({ mayHaveUnit: true, ...together(record, more) }));
+      amend(records, name, (record) => ({ mayHaveUnit: true, ...together(record, more) }));
     },
-    open: (openRequests) => amend(() => ({ openRequests })),
+    open: (openRequests) => amend(records, name, () => ({ openRequests })),
+  };
+}
+
+/** For the calls of its monitors, which run in that cgroup. */
+export function requesterOfMonitors(deps: Deps, spec: ResourceSpec, cgroup: string): Requester {
+  const requester = requesterOf(deps, spec);
+  return {
+    ...requester,
+    cgroup,
+    tag: 0,
+    lasts: Number.POSITIVE_INFINITY,
+    seen(units, guessed) {
+      if (units.length > 0) requester.seen(units, guessed);
+    },
+    open: ({ calls }) => amend(deps.records, spec.name, () => ({ openCallsOfMonitors: calls })),
   };
 }
 
@@ -71,9 +91,16 @@ export async function resumeNotes(
   hasStarted: boolean,
   over: AbortSignal,
 ): Promise<void> {
-  const { spec, openRequests, askedUnits: noted = [] } = deps.records.get(name) ?? {};
+  const {
+    spec,
+    openRequests,
+    openCallsOfMonitors = [],
+    askedUnits: noted = [],
+  } = deps.records.get(name) ?? {};
   if (spec === undefined || openRequests === undefined || isStorage(spec) || !hasSystemd()) return;
-  const calls = isNoting(name) ? [] : openRequests.calls;
+  const calls = isNoting(name) ? [] : [...openRequests.calls, ...openCallsOfMonitors];
+  if (calls.length > 0)
+    amend(deps.records, name, () => ({ openRequests: { ...openRequests, calls }, openCallsOfMonitors: [] }));
   const isWatched =
     !over.aborted && (noted.length > 0 || bootNow() < openRequests.beganAt + 2 * spec.startTimeout);
   if (calls.length === 0 && hasStarted && !isWatched) return;

@@ -20,6 +20,8 @@ export interface ResourceRecord {
   readonly guessedUnits?: readonly string[];
   /** For the next daemon, which goes on with the watch of its start. */
   readonly openRequests?: OpenRequests | undefined;
+  /** The same for its monitors, whose watch lasts as long as the resource runs. */
+  readonly openCallsOfMonitors?: OpenRequests["calls"];
   readonly programs?: Programs;
 }
 

@@ -13,7 +13,7 @@ import { bootUnitsOfStart, tryBootUnits } from "../delegation/boottrial.ts";
 import type { Monitors } from "../delegation/command.ts";
 import { watchEnabling } from "../delegation/enabledunits.ts";
 import { stopLeftUnits } from "../delegation/leftunits.ts";
-import { type Requester, requestsNoted, watchRequests } from "../delegation/requests.ts";
+import { requestsNoted, watchRequests } from "../delegation/requests.ts";
 import { refuse, suspectsOfStart, tryProcesses, trySuspects } from "../delegation/resource.ts";
 import { noteStartedUnits } from "../delegation/startedunits.ts";
 import { groupOf } from "../files.ts";
@@ -23,7 +23,7 @@ import { notedMount } from "../storage/ownmount.ts";
 import { thaw } from "../storage/preparations.ts";
 import { emptyMember, scopesOf, tagOf } from "../tags.ts";
 import { type Health, works } from "./agent.ts";
-import { callsOfScript, requesterOf, resumeNotes, unitsOfOthers } from "./askednotes.ts";
+import { callsOfScript, requesterOf, requesterOfMonitors, resumeNotes, unitsOfOthers } from "./askednotes.ts";
 import { agentOf, mayWrapUnits, missingAgent } from "./kinds.ts";
 import { lsbProgram } from "./lsb.ts";
 import { hasLeftovers, type OperationDeps, operate } from "./operations.ts";
@@ -71,11 +71,7 @@ export function watchMonitors(
   const called = (line: string) => noteStartedUnits(deps.runtimeDirectory, name, [line]);
   void watchEnabling({ ...caller, called, cgroups: [cgroup], lasts, repeatsCalls: true }, over);
   if (spec.reliesOnGuard) return;
-  const requester = requesterOf(deps, spec);
-  const seen: Requester["seen"] = (units, guessed) => {
-    if (units.length > 0) requester.seen(units, guessed);
-  };
-  watchRequests({ ...requester, cgroup, tag: 0, lasts, seen, open: () => {} }, over);
+  watchRequests(requesterOfMonitors(deps, spec, cgroup), over);
   if (isAdopted)
     resumeNotes(deps, name, true, over).catch((error) =>
       caller.warn(`what its start has asked of systemd is not followed: ${messageOf(error)}`),

@@ -82,3 +82,34 @@ test("G14: the call of a unit that was ordered from a user's systemd counts", as
   assert.equal(await isRunning(WORK), false);
   assert.equal(await outputOf(`${systemctl} is-enabled worker`), "disabled\n");
 });
+
+for (const [what, front] of [
+  ["call", "ExecStart=perl /run/acts"],
+  ["start", "ExecStartPre=sleep 4\nExecStartPre=/run/order start worker\nExecStart=perl /run/acts"],
+] as const)
+  test(`G14: the next daemon follows the ${what} of a unit that a monitor has ordered`, async () => {
+    await install(what === "call" ? `sleep 2; ${thrice("systemctl start worker")}` : ":");
+    await write("front.service", `[Service]\n${front}\n`);
+    // The watcher does not know this program.
+    await machine.run([
+      "sh",
+      "-c",
+      "install /bin/systemctl /run/order; rm -f /run/due; systemctl daemon-reload",
+    ]);
+    const orders = `[ ! -e /run/due ] || { ${thrice("systemctl start --no-block front")}; rm /run/due; }`;
+    const { spec } = await script(MARKING[0], MARKING[1], `${orders}; ${MARKING[2]}`, "hard");
+    const member = { spec: { ...spec, startTimeout: 4000, monitor: { ...spec.monitor, every: 1000 } } };
+    assert.equal((await newDriver().ask("start", member)).value, null);
+    // The watch of its start has ended by then.
+    await machine.run(["sh", "-c", "sleep 8; : >/run/due"]);
+    await until(
+      "its note",
+      async () => (await outputOf("grep -ls front.service /run/leasehold-test/*.resource")) !== "",
+    );
+    await machine.run(["pkill", "-KILL", "-f", "unitdriver"]);
+    const next = newDriver();
+    assert.equal((await next.ask("start", { ...member, adopt: true })).value, null);
+    await until("its work", async () => (await outputOf("ls /run/done")) !== "" && isRunning(WORK));
+    assert.equal((await next.ask("stop")).value, null);
+    assert.equal(await isRunning(WORK), false);
+  });
