@@ -1,5 +1,5 @@
 /**
- * What begins in the system's manager while a member's order is carried out (G14). A unit can start another in more
+ * What begins in systemd while a member's order is carried out (G14). A unit can start another in more
  * ways than its settings and texts show, so each one counts that has no other known cause.
  */
 
@@ -27,7 +27,14 @@ import {
   unitsListed,
 } from "./livingunits.ts";
 import { OtherCallers } from "./othercallers.ts";
-import { nameOfUserUnit, type UserUnit, userUnitsBegunSince } from "./userunits.ts";
+import {
+  isUsersOrder,
+  nameOfUserUnit,
+  namesOrderedBy,
+  type UserUnit,
+  userUnitsBegunSince,
+  userUnitsOrdered,
+} from "./userunits.ts";
 
 /** A target counts only for what it wants. */
 const KINDS = /\.(service|scope|socket|timer|path|target)$/;
@@ -38,7 +45,11 @@ const MOST_TEXTS = 200;
 /** The start time of a process is this coarse. */
 const TICK_MS: Millis = 20;
 
-export type Order = Pick<Call, "words"> & { readonly pid?: number | undefined; readonly begunAt?: Millis };
+export type Order = Pick<Call, "words"> & {
+  readonly pid?: number | undefined;
+  readonly ids?: readonly number[] | undefined;
+  readonly begunAt?: Millis;
+};
 
 export interface Scene {
   readonly runtimeDirectory: string;
@@ -138,7 +149,7 @@ export class Aftermath {
       for (const [text, { order, at }] of [...this.#unread]) {
         const { units, steps } = await reachOf(order.words, at);
         for (const unit of units) this.#reach.add(unit);
-        if (await this.#mayBeginWork(order.words, units, at)) this.#open(order, at).steps.push(...steps);
+        if (await this.#mayBeginWork(order, units, at)) this.#open(order, at).steps.push(...steps);
         this.#texts.add(text);
         if (this.#texts.size > MOST_TEXTS) this.#texts.delete([...this.#texts][0]!);
         this.#unread.delete(text);
@@ -149,9 +160,14 @@ export class Aftermath {
   }
 
   /** A monitor may call its task every few seconds. Too many strangers would begin beside all those runs. */
-  async #mayBeginWork(call: readonly string[], units: readonly string[], at: Millis): Promise<boolean> {
+  async #mayBeginWork({ words: call, ids }: Order, units: readonly string[], at: Millis): Promise<boolean> {
     const isFirst = !this.#texts.has(call.join(" "));
     if (makesUnit(call)) return isFirst || !waitsForItsUnit(call);
+    if (isUsersOrder(call)) {
+      const since = bootNow() - (monotonicNow() - at);
+      const found = await userUnitsOrdered(basename(call[0]!), namesOrderedBy(call, ids?.[0]), since);
+      return found.some(({ isOwn, isPassing }) => isOwn && (isFirst || !isPassing));
+    }
     const outside = units.filter((unit) => !hasOwnGuard(unit));
     const enabled = await unitsEnabledSince(at);
     return [...(outside.length === 0 ? [] : await plainStates(outside))].some(
@@ -167,7 +183,9 @@ export class Aftermath {
     const { before, over, lasts } = this.#scene;
     if (this.#window === null) {
       const closing = new AbortController();
-      const callers = new OtherCallers(before, at, closing.signal);
+      const isOwn = ({ words }: Call): boolean =>
+        [this.#texts, this.#unread].some((own) => own.has(words.join(" ")));
+      const callers = new OtherCallers({ before, from: at, isOwn }, closing.signal);
       this.#window = { from: at, callers, closing, older: new Set(), steps: [], orderedAt: at, clients: [] };
       if (over.aborted) closing.abort();
     }
@@ -300,11 +318,9 @@ export class Aftermath {
     const rest = all.filter(({ unit }) => !ordered.has(unit));
     const others = rest.length === 0 ? [] : [...Aftermath.#all].filter((each) => each !== this);
     await Promise.all(others.map((each) => each.#read()));
-    const isOwn = ({ words }: Call): boolean =>
-      [this.#texts, this.#unread].some((own) => own.has(words.join(" ")));
     const mayBeOwn = (unit: string): boolean => ordered.has(unit) || begun.has(unit);
     const ofMembers = new Set(others.flatMap((each) => each.#orderedAmong(rest)));
-    const theirs = rest.length === 0 ? ofMembers : await callers.among(rest, ofMembers, ordered, isOwn);
+    const theirs = rest.length === 0 ? ofMembers : await callers.among(rest, ofMembers, ordered);
     const followers = await followersAmong(
       rest.map(({ unit }) => unit),
       mayBeOwn,

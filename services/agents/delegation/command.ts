@@ -42,7 +42,7 @@ import { CLIENT_FOLDERS, containerNamedBy } from "./namedcontainers.ts";
 import { servicesOrderedBy } from "./supervised.ts";
 import { certainStepsOf, isShell, stepsOf, textsOfCommands } from "./texts.ts";
 import { type Look, lookForCall, lookForSteps, lookForUnforeseen, NEWS_MS, STARTS } from "./unitlooks.ts";
-import { namesInStep, stopUserUnits, unneededAmong } from "./userunits.ts";
+import { isUsersOrder, namesInStep, stopUserUnits, unneededAmong } from "./userunits.ts";
 
 const SYSTEMCTL = fileURLToPath(new URL("./systemctl.sh", import.meta.url));
 const FIRST_LOOK_MS: Millis = 100;
@@ -256,6 +256,8 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
       });
       news.abort();
     }
+    // Without a look, so that a hung manager does not delay the refusal.
+    if (hasSystemd() && isUsersOrder(call)) aftermath.follow({ words: call, pid, ids, begunAt });
     // The `--user` of a call of `systemd-run` may be its program's.
     if ((server !== null && program !== "systemd-run") || !hasSystemd()) return;
     if (program === "systemd-run") add(`made by ${text}`, lookForSteps(watched, [text], before, beganAt));

@@ -29,15 +29,24 @@ function isStrangersScope(cgroup: string, from: Millis): boolean {
   return service !== "" && !isOpenedByProgram(cgroup) && (LOGIN_SERVERS.test(service) || openedAt < from);
 }
 
+interface OfOrder {
+  /** The units that are older than the member's start. */
+  readonly before: UnitRuns;
+  /** By systemd's clock. */
+  readonly from: Millis;
+  isOwn(call: Call): boolean;
+}
+
 export class OtherCallers {
   readonly #before: UnitRuns;
+  readonly #isOwn: OfOrder["isOwn"];
   readonly #calls = new Map<string, Call>();
   readonly #reach = new Map<string, readonly string[]>();
   readonly #strangersScopes = new Set<string>();
 
-  /** `before`: the units that are older than the member's start. `from`: the order's time, by systemd's clock. */
-  constructor(before: UnitRuns, from: Millis, over: AbortSignal) {
+  constructor({ before, from, isOwn }: OfOrder, over: AbortSignal) {
     this.#before = before;
+    this.#isOwn = isOwn;
     const listener = (call: Call): void => {
       const { words } = call;
       if (!(isOrder(words) || basename(words[0] ?? "") === "run0" || words.includes("--user"))) return;
@@ -69,11 +78,13 @@ export class OtherCallers {
   async inUsersManagers(ordered: ReadonlySet<string>) {
     const units: UserUnit[] = [];
     const names: string[] = [];
-    for (const { words, ids, begunAt, cgroup } of this.#calls.values()) {
+    for (const call of this.#calls.values()) {
+      const { words, ids, begunAt, cgroup } = call;
       const isQuestion = !words.some((word) =>
         /^(-|\w+-)?(re)?(start|enable|preset)$|systemd-run$|^add-/.test(word),
       );
-      if (!words.includes("--user") || isQuestion || !(await this.#isKnown(cgroup, ordered))) continue;
+      if (!words.includes("--user") || isQuestion || this.#isOwn(call)) continue;
+      if (!(await this.#isKnown(cgroup, ordered))) continue;
       names.push(...unitsNamedBy(words));
       const found = await userUnitsOrdered(basename(words[0]!), namesOrderedBy(words, ids[0]), begunAt);
       units.push(...found.filter(({ isOwn }) => isOwn));
@@ -86,13 +97,12 @@ export class OtherCallers {
     units: readonly BegunUnit[],
     theirs: ReadonlySet<string>,
     ordered: ReadonlySet<string>,
-    isOwn: (call: Call) => boolean,
   ): Promise<ReadonlySet<string>> {
     const found = new Set(theirs);
     for (const call of this.#calls.values()) {
       if (
         call.words.includes("--user") ||
-        isOwn(call) ||
+        this.#isOwn(call) ||
         !(found.has(basename(call.cgroup)) || (await this.#isKnown(call.cgroup, ordered)))
       )
         continue;

@@ -28,7 +28,7 @@ import { LAUNCH_MS } from "./launchedwork.ts";
 import { launcherAskedBy, OF_USERS } from "./launchers.ts";
 import { OrderedUnits } from "./orderedunits.ts";
 import type { Trial } from "./resource.ts";
-import { nameOfUserUnit, namesOrderedBy, userUnitsOrdered } from "./userunits.ts";
+import { isUsersOrder, nameOfUserUnit, namesOrderedBy, userUnitsOrdered } from "./userunits.ts";
 
 const FIRST_LOOK_MS: Millis = 50;
 /** The start time of a process is this coarse. */
@@ -207,7 +207,7 @@ export function watchRequests(
   }
   function heard({ words, ids, begunAt, pid }: Request): void {
     const call = { words, ids, begunAt, pid };
-    if (hasSystemd() && isOrder(words)) aftermath.follow(call);
+    if (hasSystemd() && (isOrder(words) || isUsersOrder(words))) aftermath.follow(call);
     keepNoting(async () => {
       open.add(call);
       tell();

@@ -9,7 +9,7 @@ import { monotonicNow } from "../unit.ts";
 import { slicePath } from "../unitstate.ts";
 import { namesInOrder } from "./askedunits.ts";
 import { STOP_ROUNDS } from "./begununits.ts";
-import { OF_USERS } from "./launchers.ts";
+import { launcherAskedBy, OF_USERS } from "./launchers.ts";
 import { hasHung, lingers, order, type State, statesOf, uidOf, usersWithManager } from "./usermanager.ts";
 
 const STOP_MS: Millis = 30_000;
@@ -70,6 +70,10 @@ export function namesOrderedBy(call: readonly string[], caller?: number): string
   // Root's variables may lead to anyone's bus.
   return (user === 0 ? [user, ""] : [user]).flatMap((each) => orders.map((name) => `${each}/${name}`));
 }
+
+/** Whether the call may have a user's manager start a unit. Pure. */
+export const isUsersOrder = (call: readonly string[]): boolean =>
+  (launcherAskedBy(call.join(" "))?.name ?? "") in OF_USERS;
 
 /** The same for a step of a shell's text, because the watcher may miss its call. Pure. */
 export function namesInStep(client: string, step: string): string[] {

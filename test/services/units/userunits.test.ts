@@ -162,9 +162,8 @@ test("G14: a user's brief task is free, unless it starts lasting work", async (t
   await driver.ask("start", command(`${start} brief; sleep 3; : >/run/passed; ${start} asks; sleep 1000`));
   await until("the refusal", () => driver.exits.length > 0);
   assert.ok(await has("/run/passed"));
-  assert.match(String((await driver.ask("stop")).value), /End that work: .* stop tardy.timer/);
-  await machine.run(["sh", "-c", `${user.as} systemctl --user stop tardy.timer`]);
   assert.equal((await driver.ask("stop")).value, null);
+  assert.equal(await user.stateOf("tardy.timer busy"), "inactive\nactive\n");
 });
 
 test("G14: a member that has asked a user's systemd which then hangs is not reported as stopped", async (t) => {
@@ -187,7 +186,7 @@ test("G14: a member that has asked a user's systemd which then hangs is not repo
   assert.equal((await driver.ask("stop")).value, null);
 });
 
-test("G14: a script that relies on its guard does not stop while its user's task has left a timer", async (t) => {
+test("G14: the timer that a user's task has left ends with the refused script", async (t) => {
   const user = await userManager(t);
   if (user === null) return;
   const [driver, [start, ...rest]] = [newDriver(), MARKING];
@@ -196,9 +195,77 @@ test("G14: a script that relies on its guard does not stop while its user's task
     ...rest,
   );
   assert.match(String((await driver.ask("start", spec)).value), /a system unit with User=/);
-  assert.match(String((await driver.ask("stop")).value), /End that work: .* stop tardy.timer/);
-  await machine.run(["sh", "-c", `${user.as} systemctl --user stop tardy.timer`]);
   assert.equal((await driver.ask("stop")).value, null);
+  assert.equal(await user.stateOf("tardy.timer"), "inactive\n");
+});
+
+test("G14: with hard proofs, the call from an ordered unit's brief session is no stranger's", async (t) => {
+  const user = await userManager(t);
+  if (user === null) return;
+  if (!(await hasLogind())) return t.skip("no logind");
+  t.after(() => machine.run(["systemctl", "stop", "front"]));
+  const [start, ...rest] = MARKING;
+  // The session has no tag, as in a unit's first moments, and the node looks only when it has ended.
+  const order = `echo 50000 >/proc/self/timerslack_ns; ${user.as} systemctl --user restart plain`;
+  const pause = (signal: string) => `ExecStartPre=pkill -${signal} -f ^[^.]*node.*unitdriver`;
+  const steps = [
+    "ExecStartPre=sleep 2",
+    pause("STOP"),
+    `ExecStartPre=su - -c "${order}"`,
+    "ExecStartPre=sleep 1",
+  ];
+  const front = ["[Service]", ...steps, pause("CONT"), "ExecStart=sleep 999\n"].join("\n");
+  await machine.write("/etc/systemd/system/front.service", front);
+  await machine.run(["systemctl", "daemon-reload"]);
+  const driver = newDriver();
+  await driver.ask("start", await script(`systemctl start front; ${start}`, ...rest, "hard"));
+  assert.equal(await isRunning(WORK), true);
+  assert.equal((await driver.ask("stop")).value, null);
+  assert.equal(await isRunning(WORK), false);
+});
+
+test("G14: of the links that a user gets beside an order, those of a stranger's session stay", async (t) => {
+  const user = await userManager(t);
+  if (user === null) return;
+  if (!(await hasLogind())) return t.skip("no logind");
+  t.after(() => machine.run(["sh", "-c", "systemctl stop front puppet; rm -rf ~worker/.config /run/begun"]));
+  await machine.write("/etc/systemd/user/other.service", UNITS["plain.service"].replace(WORK, "sleep 3497"));
+  // The watcher does not know this program.
+  await machine.run(["install", "/bin/systemctl", "/run/order"]);
+  const steps = ["touch /run/begun", "sleep 5", `${user.as} /run/order --user enable --now plain`];
+  const front = `[Service]\n${steps.map((step) => `ExecStartPre=${step}\n`).join("")}ExecStart=sleep 999\n`;
+  await machine.write("/etc/systemd/system/front.service", front);
+  const enable = `su - -c "${user.as} systemctl --user enable --now other; sleep 1000"`;
+  const ofPuppet = `until [ -e /run/begun ]; do sleep 0.1; done; sleep 2; ${enable}; :`;
+  await machine.run(["sh", "-c", `systemctl daemon-reload; systemd-run -u puppet sh -c '${ofPuppet}'`]);
+  const [driver, [start, ...rest]] = [newDriver(), MARKING];
+  await driver.ask("start", await script(`systemctl start front; ${start}`, ...rest, "hard"));
+  assert.equal((await driver.ask("stop")).value, null);
+  assert.deepEqual([await isRunning(WORK), await isRunning("sleep 3497")], [false, true]);
+  assert.equal(await machine.run(["sh", "-c", "ls ~worker/.config/systemd/user/*.wants"]), "other.service\n");
+});
+
+test("G14: what a user's ordered unit enables at once is disabled, and ends", async (t) => {
+  const user = await userManager(t);
+  if (user === null) return;
+  const lingers = "/var/lib/systemd/linger/worker";
+  t.after(() => machine.run(["sh", "-c", `rm -rf ${lingers} ~worker/.config`]));
+  // The watcher does not know this program.
+  await machine.run(["sh", "-c", `install /bin/systemctl /run/order; install -D /dev/null ${lingers}`]);
+  const front = "[Service]\nExecStartPre=/run/order --user enable --now plain\nExecStart=sleep 999\n";
+  await machine.write("/etc/systemd/user/front.service", front);
+  const [order, [start, ...rest]] = [`${user.as} systemctl --user start front`, MARKING];
+  for (const isHard of [true, false]) {
+    const driver = newDriver();
+    const member = isHard
+      ? await script(`${order}; ${start}`, ...rest, "hard")
+      : command(`sleep 0.5; ${order}; sleep 1000`);
+    await driver.ask("start", member);
+    await until("its end", async () => isHard || driver.exits.length > 0);
+    assert.equal((await driver.ask("stop")).value, null);
+    const links = await machine.tryRun(["sh", "-c", "ls ~worker/.config/systemd/user/*.wants"]);
+    assert.deepEqual([await isRunning(WORK), links.stdout], [false, ""], `hard: ${isHard}`);
+  }
 });
 
 // These come last, because logind stops a manager soon after the login of `-M`.
@@ -247,50 +314,4 @@ test("G14: with hard proofs, an order counts that a slow login has held up", asy
   await until("the service", () => isRunning(WORK));
   assert.equal((await driver.ask("stop")).value, null);
   assert.equal(await isRunning(WORK), false);
-});
-
-test("G14: with hard proofs, the call from an ordered unit's brief session is no stranger's", async (t) => {
-  const user = await userManager(t);
-  if (user === null) return;
-  if (!(await hasLogind())) return t.skip("no logind");
-  t.after(() => machine.run(["systemctl", "stop", "front"]));
-  const [start, ...rest] = MARKING;
-  // The session has no tag, as in a unit's first moments, and the node looks only when it has ended.
-  const order = `echo 50000 >/proc/self/timerslack_ns; ${user.as} systemctl --user restart plain`;
-  const pause = (signal: string) => `ExecStartPre=pkill -${signal} -f ^[^.]*node.*unitdriver`;
-  const steps = [
-    "ExecStartPre=sleep 2",
-    pause("STOP"),
-    `ExecStartPre=su - -c "${order}"`,
-    "ExecStartPre=sleep 1",
-  ];
-  const front = ["[Service]", ...steps, pause("CONT"), "ExecStart=sleep 999\n"].join("\n");
-  await machine.write("/etc/systemd/system/front.service", front);
-  await machine.run(["systemctl", "daemon-reload"]);
-  const driver = newDriver();
-  await driver.ask("start", await script(`systemctl start front; ${start}`, ...rest, "hard"));
-  assert.equal(await isRunning(WORK), true);
-  assert.equal((await driver.ask("stop")).value, null);
-  assert.equal(await isRunning(WORK), false);
-});
-
-test("G14: of the links that a user gets beside an order, those of a stranger's session stay", async (t) => {
-  const user = await userManager(t);
-  if (user === null) return;
-  if (!(await hasLogind())) return t.skip("no logind");
-  t.after(() => machine.run(["sh", "-c", "systemctl stop front puppet; rm -rf ~worker/.config /run/begun"]));
-  await machine.write("/etc/systemd/user/other.service", UNITS["plain.service"].replace(WORK, "sleep 3497"));
-  // The watcher does not know this program.
-  await machine.run(["install", "/bin/systemctl", "/run/order"]);
-  const steps = ["touch /run/begun", "sleep 5", `${user.as} /run/order --user enable --now plain`];
-  const front = `[Service]\n${steps.map((step) => `ExecStartPre=${step}\n`).join("")}ExecStart=sleep 999\n`;
-  await machine.write("/etc/systemd/system/front.service", front);
-  const enable = `su - -c "${user.as} systemctl --user enable --now other; sleep 1000"`;
-  const ofPuppet = `until [ -e /run/begun ]; do sleep 0.1; done; sleep 2; ${enable}; :`;
-  await machine.run(["sh", "-c", `systemctl daemon-reload; systemd-run -u puppet sh -c '${ofPuppet}'`]);
-  const [driver, [start, ...rest]] = [newDriver(), MARKING];
-  await driver.ask("start", await script(`systemctl start front; ${start}`, ...rest, "hard"));
-  assert.equal((await driver.ask("stop")).value, null);
-  assert.deepEqual([await isRunning(WORK), await isRunning("sleep 3497")], [false, true]);
-  assert.equal(await machine.run(["sh", "-c", "ls ~worker/.config/systemd/user/*.wants"]), "other.service\n");
 });
