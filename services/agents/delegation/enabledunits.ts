@@ -68,7 +68,8 @@ async function linksSince(since: number, top: string): Promise<string[]> {
   const made = await Promise.all(all.map((link) => lstat(link).catch(() => null)));
   // A clock that is behind, as after a boot, dates older links in the future.
   const isNew = (madeAt = 0): boolean => madeAt >= since && madeAt <= Date.now() + TICK_MS;
-  return all.filter((_, i) => isNew(made[i]?.ctimeMs));
+  // Unlike its ctime, that time outlasts a chown.
+  return all.filter((_, i) => isNew(made[i]?.mtimeMs));
 }
 
 /** The links by which the boot starts these units, if they were made since that wall time. */
@@ -178,8 +179,8 @@ export interface Enabler {
   readonly youth?: Millis;
   /** Then only a link of the call itself counts, or an operator could never enable that unit. */
   readonly repeatsCalls: boolean;
-  /** Whether the calls of this moment are another's. */
-  isExempt?(): boolean;
+  /** Whether that call is another's. */
+  isExempt?(call: Call): boolean;
   /** Gets each call that counts. */
   called(line: string): void;
   warn(text: string): void;
@@ -210,7 +211,7 @@ export async function watchEnabling(member: Enabler, over: AbortSignal): Promise
   const listener = (call: Call): void => {
     const names = unitsNamedBy(call.words);
     const counts = call.phase !== "stop" && (bootNow() < until || (youth > 0 && call.phase === "start"));
-    if (names.length === 0 || !counts || member.isExempt?.()) return;
+    if (names.length === 0 || !counts || member.isExempt?.(call)) return;
     member.called(call.words.join(" "));
     undo(names, call).catch((error) =>
       member.warn(`what it has enabled may start at boot (${call.words.join(" ")}): ${messageOf(error)}`),

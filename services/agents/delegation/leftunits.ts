@@ -4,10 +4,11 @@ import type { Millis } from "../../../consensus/core/types.ts";
 import { endRemains, isPopulated } from "../cgroup.ts";
 import { hasOwnGuard } from "../reserved.ts";
 import { isShuttingDown, systemctl } from "../systemctl.ts";
-import { type UnitState, unitStates } from "../unit.ts";
+import { OF_TASK, scopesOf } from "../tags.ts";
+import { plainStates, type UnitState, unitStates } from "../unit.ts";
 import { listProperty } from "../unitstate.ts";
 import { connectionsOf, isMachinesOwn, STOP_ROUNDS, unitRuns } from "./begununits.ts";
-import { endLeftBy } from "./tasktags.ts";
+import { endLeftBy, templatesOf } from "./tasktags.ts";
 import { nameOfUserUnit, stopUserUnits, unneededAmong, userUnitNamed } from "./userunits.ts";
 
 /** How long a shutdown waits for a unit's stop to begin. */
@@ -23,6 +24,20 @@ export async function usersOf(unit: string): Promise<string[]> {
     : [...(await unitStates(users))].flatMap(([each, { active }]) => (active === "active" ? each : []));
 }
 
+/** Their connections outlast them. */
+async function closedAmong(units: readonly string[]): Promise<string[]> {
+  const sockets = units.filter((unit) => unit.endsWith(".socket"));
+  const states = sockets.length === 0 ? [] : [...(await plainStates(sockets))];
+  return states.flatMap(([unit, state]) => (state.active === "active" ? [] : unit));
+}
+
+/** Those that run or have left a process. Any other may have prepared the machine, as a firewall does. */
+export async function tasksAtWork(runtimeDirectory: string, tasks: readonly string[]): Promise<string[]> {
+  return [...(tasks.length === 0 ? [] : await unitStates(tasks))].flatMap(([unit, { busy, cgroup }]) =>
+    busy || isPopulated([cgroup, ...scopesOf(runtimeDirectory, OF_TASK + unit)]) ? unit : [],
+  );
+}
+
 /** Stops those that still run, unless the machine has a use of its own for them. Returns their names. */
 export async function stopLeftUnits(
   runtimeDirectory: string,
@@ -34,12 +49,14 @@ export async function stopLeftUnits(
   const stopped = new Set(ofUsers.map(nameOfUserUnit));
   for (let round = 0, count = -1; round < STOP_ROUNDS && count < stopped.size; round++) {
     count = stopped.size;
-    for (const unit of await stopSystemUnits([...ofSystem, ...connectionsOf([...stopped])], timeout))
-      stopped.add(unit);
+    const connections = connectionsOf(await closedAmong(ofSystem));
+    for (const unit of await stopSystemUnits([...ofSystem, ...connections], timeout)) stopped.add(unit);
   }
   // A unit that is spared has its sessions for a use of its own.
   const [runs, services] = [unitRuns(), ofSystem.filter((unit) => unit.endsWith(".service"))];
-  for (const unit of services.filter((each) => !runs.has(each)))
+  const hasConnection = (unit: string): boolean => connectionsOf([unit]).length > 0;
+  const templates = templatesOf(ofSystem.filter((unit) => !hasConnection(unit)));
+  for (const unit of [...services.filter((each) => !runs.has(each)), ...templates])
     await endLeftBy(runtimeDirectory, unit, timeout);
   return [...stopped];
 }

@@ -11,10 +11,19 @@ import { isPopulated } from "../cgroup.ts";
 import { hasSystemd } from "../systemctl.ts";
 import { monotonicNow, plainStates, runs, unitStates } from "../unit.ts";
 import { Aftermath } from "./aftermath.ts";
-import { armedAmong, isOrder, makesUnit, namesToStart, needsOf, servicesAskedBy } from "./askedunits.ts";
+import {
+  armedAmong,
+  isOrder,
+  makesUnit,
+  namesToStart,
+  needsOf,
+  servicesAskedBy,
+  waitsForItsUnit,
+} from "./askedunits.ts";
 import {
   asksFor,
   isDisabled,
+  isMachinesOwn,
   isTrigger,
   serviceOf,
   type UnitRuns,
@@ -46,14 +55,21 @@ export async function requestsNoted(name: string): Promise<void> {
   for (const note of unnoted.get(name) ?? []) await note();
 }
 
-/** The units that a call has led to so far. It `isOpen` while a task is at work, which may yet leave or start more. */
-interface Found {
+/** The units that a call has led to so far. */
+export interface Seen {
   readonly units: readonly string[];
   /** Those among them that only their time ties to the call. */
   readonly guessed: readonly string[];
+  /** The other tasks that those pull in. They may run at any time, and count while they are at work. */
+  readonly tasks: readonly string[];
+}
+
+interface Found extends Seen {
+  /** A task is at work, which may yet leave or start more. */
   readonly isOpen: boolean;
   /** All that has begun with it, also tasks. */
   readonly come: readonly string[];
+  readonly passing: readonly string[];
 }
 
 /** With what those pull in. `since` is by systemd's clock. */
@@ -90,7 +106,13 @@ async function newUnitsOf(
     units: [...made, ...others, ...ofUsers],
     guessed: [...guessed, ...ofUsers.filter((unit) => !aftermath.foresees(unit))],
     isOpen: aftermath.isOpen || needed.some(([, { type, busy }]) => type === "oneshot" && busy),
+    tasks: needed.flatMap(([unit, state]) =>
+      state.type === "oneshot" && !before.has(unit) && !others.includes(unit) && !isMachinesOwn(unit, state)
+        ? unit
+        : [],
+    ),
     come,
+    passing: makesUnit(call) && waitsForItsUnit(call) ? made : [],
   };
 }
 
@@ -114,9 +136,9 @@ async function lookAt(
   ]);
   const named = ofUsers.map(nameOfUserUnit);
   return {
+    ...ofSystem,
     units: [...ofSystem.units, ...named],
     guessed: ofSystem.guessed.filter((unit) => !named.includes(unit)),
-    come: ofSystem.come,
     hasArrived:
       client in OF_USERS
         ? ofUsers.some(({ isAtWork }) => isAtWork)
@@ -138,7 +160,7 @@ export interface Requester extends Pick<Trial, "name" | "cgroup" | "runtimeDirec
   /** The units that other resources have asked for. */
   readonly ofOthers: readonly string[];
   /** Gets each request, with the units that it starts. One may come after the start has ended. */
-  seen(units: readonly string[], guessed: readonly string[]): void;
+  seen(found: Seen): void;
   /** Gets each change. */
   open(requests: OpenRequests): void;
 }
@@ -192,15 +214,15 @@ export function watchRequests(
 
   const tell = (): void => caller.open({ beganAt, calls: [...open] });
   async function follow(call: Request): Promise<void> {
-    if (!hasSystemd()) return seen([], []);
+    if (!hasSystemd()) return seen({ units: [], guessed: [], tasks: [] });
     const end = Math.max(until, call.begunAt + ofUnits);
     for (let goesOn = true, pause = FIRST_LOOK_MS; goesOn; pause = LAUNCH_MS) {
       await wait(pause);
       // A slow login may keep the client from giving its order.
       const isCalling = existsSync(`/proc/${call.pid}`);
-      const { units, guessed, come, hasArrived, isOpen } = await lookAt(call, aftermath, before, since);
-      seen(units, guessed);
-      await ordered.include(units, come, call.begunAt - TICK_MS);
+      const { hasArrived, isOpen, ...found } = await lookAt(call, aftermath, before, since);
+      seen(found);
+      await ordered.include({ ...found, noted: [...found.units, ...found.tasks] }, call.begunAt - TICK_MS);
       const mayGrow = (isOpen || (isCalling && !hasArrived)) && !over.aborted && bootNow() < end;
       goesOn = mayGrow || pause === FIRST_LOOK_MS;
     }
@@ -244,7 +266,7 @@ export function watchRequests(
   return {
     heard,
     noted(units) {
-      if (units.length > 0 && !over.aborted) keepNoting(() => ordered.include(units, [], beganAt));
+      if (units.length > 0 && !over.aborted) keepNoting(() => ordered.include({ noted: units }, beganAt));
     },
     spelt(units) {
       if (units.length > 0 && hasSystemd()) keepNoting(() => followSpelt(units));

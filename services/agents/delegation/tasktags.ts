@@ -38,14 +38,23 @@ TimerSlackNSec=${tag}
 LimitLOCKS=${tag}:infinity
 `;
 
+/** systemd says nothing of a template itself. Any other unit stands for itself. */
+export const instanceOf = (unit: string): string => unit.replace(/@\*?\./, "@0.");
+
+/** The templates that those sockets would start with Accept=. */
+export const templatesOf = (units: readonly string[]): string[] =>
+  units.flatMap((unit) => (unit.endsWith(".socket") ? unit.replace(/(@.*)?\.socket$/, "@.service") : []));
+
 const reloadForAll = sharedPoll(() => reloadSystemd().then(() => new Map()), 0);
 
+/** A task may be a template. The `passing` never start again, so only their processes get the tag. */
 export async function tagTasks(
   runtimeDirectory: string,
   tasks: ReadonlyMap<string, UnitState>,
+  passing: readonly string[] = [],
 ): Promise<void> {
   const changed: string[] = [];
-  for (const [unit, { cgroup, dropIns, file, startedAt }] of tasks) {
+  for (const [unit, { cgroup, dropIns, file }] of tasks) {
     // There, systemd removes the file with the unit.
     const folder = file === "transient" ? TRANSIENT : RUNTIME_UNITS;
     const [tag, path] = [tagOfTask(runtimeDirectory, unit), join(folder, `${unit}.d`, DROP_IN)];
@@ -54,7 +63,7 @@ export async function tagTasks(
       attempt(() => writeFileSync(`/proc/${pid}/timerslack_ns`, String(tag)), undefined);
     const isInForce =
       dropIns.includes(path) && attempt(() => readFileSync(path, "utf8"), "") === dropInWith(tag);
-    if (isInForce || (file === "transient" && startedAt > 0)) continue;
+    if (isInForce || passing.includes(unit)) continue;
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, dropInWith(tag));
     // systemd complains of any other mode at each reading.
@@ -64,7 +73,13 @@ export async function tagTasks(
   }
   if (changed.length === 0) return;
   // systemd forgets an idle unit that no other names, and reads its files again by itself.
-  const slacks = await systemctl(["show", "--value", "--property=TimerSlackNSec", "--", ...changed]);
+  const slacks = await systemctl([
+    "show",
+    "--value",
+    "--property=TimerSlackNSec",
+    "--",
+    ...changed.map(instanceOf),
+  ]);
   if (slacks.match(/\d+/g)?.join() !== changed.map((unit) => tagOfTask(runtimeDirectory, unit)).join())
     await reloadForAll([]);
 }

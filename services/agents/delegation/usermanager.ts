@@ -71,10 +71,10 @@ export async function newLinksIn(uid: number, since: number): Promise<string[]> 
     "2",
     "-type",
     "l",
-    "-newerct",
+    "-newermt",
     `@${since / 1000}`,
     "!",
-    "-newerct",
+    "-newermt",
     "1 second",
   ];
   // It fails where the user has no such folder.

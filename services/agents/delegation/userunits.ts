@@ -10,6 +10,7 @@ import { slicePath } from "../unitstate.ts";
 import { namesInOrder } from "./askedunits.ts";
 import { STOP_ROUNDS } from "./begununits.ts";
 import { launcherAskedBy, OF_USERS } from "./launchers.ts";
+import { instanceOf } from "./tasktags.ts";
 import { hasHung, lingers, order, type State, statesOf, uidOf, usersWithManager } from "./usermanager.ts";
 
 const STOP_MS: Millis = 30_000;
@@ -187,18 +188,20 @@ const cgroupsOf = (uid: number, { ControlGroup = "" }: State): string[] =>
     ? [cgroupMount() + ControlGroup]
     : [];
 
-/** Where those services and scopes run or will, by their names. A hung manager starts nothing, and is left out. */
-export async function cgroupsOfUserUnits(units: readonly UserUnit[]): Promise<[string, string][]> {
-  async function ofUser(uid: number): Promise<[string, string][]> {
-    const names = units.flatMap((each) =>
-      each.uid === uid && /^[^*]+\.(service|scope)$/.test(each.unit) ? each.unit : [],
-    );
+/** Where those services and scopes run or will. A hung manager starts nothing, and is left out. */
+export async function cgroupsOfUserUnits(units: readonly UserUnit[]): Promise<[UserUnit, string][]> {
+  async function ofUser(uid: number): Promise<[UserUnit, string][]> {
+    const own = units.filter((each) => each.uid === uid && /\.(service|scope)$/.test(each.unit));
     const manager = join(userSlice(), `user-${uid}.slice`, `user@${uid}.service`);
-    return (await statesOf(uid, ["Id", "Slice"], names).catch(() => [])).flatMap(({ Id = "", Slice = "" }) =>
-      names.includes(Id) && /^[\w:\\-]+\.slice$/.test(Slice)
-        ? [[nameOfUserUnit({ uid, unit: Id }), join(manager, slicePath(Slice), Id)] as [string, string]]
-        : [],
-    );
+    const states = await statesOf(
+      uid,
+      ["Id", "Slice"],
+      own.map(({ unit }) => instanceOf(unit)),
+    ).catch(() => []);
+    return own.flatMap((each): [UserUnit, string][] => {
+      const { Id = "", Slice = "" } = states.find(({ Id }) => Id === instanceOf(each.unit)) ?? {};
+      return /^[\w:\\-]+\.slice$/.test(Slice) ? [[each, join(manager, slicePath(Slice), Id)]] : [];
+    });
   }
   return (await Promise.all([...new Set(units.map(({ uid }) => uid))].map(ofUser))).flat();
 }

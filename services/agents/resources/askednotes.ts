@@ -4,6 +4,7 @@ import { bootNow } from "../../../network/kernel/clock.ts";
 import { isStorage } from "../../disknames.ts";
 import type { ResourceSpec } from "../../port.ts";
 import { unitsStartedBy } from "../delegation/askedunits.ts";
+import { tasksAtWork } from "../delegation/leftunits.ts";
 import { isNoting, type Requester, resumeRequests } from "../delegation/requests.ts";
 import { callsOfStart } from "../delegation/wrappedunits.ts";
 import { hasSystemd } from "../systemctl.ts";
@@ -14,21 +15,20 @@ import type { ResourceRecord, ResourceRecords } from "./records.ts";
 
 type Deps = OperationDeps & { readonly records: ResourceRecords };
 
-type Noted = Pick<ResourceRecord, "askedUnits" | "guessedUnits">;
+type Noted = Pick<ResourceRecord, "askedUnits" | "guessedUnits" | "pulledTasks">;
 
 const sureAmong = ({ askedUnits = [], guessedUnits = [] }: Noted): string[] =>
   askedUnits.filter((unit) => !guessedUnits.includes(unit));
 
 function together(a: Noted, b: Noted): Required<Noted> {
-  const [askedUnits, sure] = [
-    [...new Set([a, b].flatMap((each) => each.askedUnits ?? []))],
-    [a, b].flatMap(sureAmong),
-  ];
-  return { askedUnits, guessedUnits: askedUnits.filter((unit) => !sure.includes(unit)) };
+  const all = (list: keyof Noted): string[] => [...new Set([a, b].flatMap((each) => each[list] ?? []))];
+  const [askedUnits, sure] = [all("askedUnits"), [a, b].flatMap(sureAmong)];
+  const guessedUnits = askedUnits.filter((unit) => !sure.includes(unit));
+  return { askedUnits, guessedUnits, pulledTasks: all("pulledTasks") };
 }
 
 /** A unit that several resources have asked for ends with the last. */
-export const unitsOfOthers = (records: ResourceRecords, name: string): string[] =>
+const unitsOfOthers = (records: ResourceRecords, name: string): string[] =>
   records
     .all()
     .flatMap(({ spec, phase, ...noted }) =>
@@ -44,6 +44,15 @@ function amend(
   if (record !== undefined) records.put({ ...record, ...change(record) });
 }
 
+/** What the resource's stop must end, unless another has a use for it. Throws if systemd does not answer. */
+export async function unitsToEnd({ records, runtimeDirectory }: Deps, name: string): Promise<string[]> {
+  const { askedUnits = [], pulledTasks = [] } = records.get(name) ?? {};
+  const others = records.all().filter(({ spec, phase }) => spec.name !== name && phase !== "stopping");
+  const tasks = pulledTasks.filter((unit) => !others.some((each) => each.pulledTasks?.includes(unit)));
+  const all = [...askedUnits, ...(await tasksAtWork(runtimeDirectory, tasks))];
+  return all.filter((unit) => !unitsOfOthers(records, name).includes(unit));
+}
+
 /** For the calls of its start, and of the daemons that this leaves. */
 export function requesterOf(deps: Deps, spec: ResourceSpec): Requester {
   const { records, runtimeDirectory } = deps;
@@ -56,9 +65,9 @@ export function requesterOf(deps: Deps, spec: ResourceSpec): Requester {
     lasts: 2 * spec.startTimeout,
     ofOthers: unitsOfOthers(records, name),
     warn: (text) => deps.onTrouble(name, text),
-    seen(askedUnits, guessedUnits) {
+    seen({ units: askedUnits, guessed: guessedUnits, tasks: pulledTasks }) {
       // An agent of storage may bring up a daemon that serves the whole machine.
-      const more = isStorage(spec) ? {} : { askedUnits, guessedUnits };
+      const more = isStorage(spec) ? {} : { askedUnits, guessedUnits, pulledTasks };
       amend(records, name, (record) => ({ mayHaveUnit: true, ...together(record, more) }));
     },
     open: (openRequests) => amend(records, name, () => ({ openRequests })),
@@ -73,8 +82,8 @@ export function requesterOfMonitors(deps: Deps, spec: ResourceSpec, cgroup: stri
     cgroup,
     tag: 0,
     lasts: Number.POSITIVE_INFINITY,
-    seen(units, guessed) {
-      if (units.length > 0) requester.seen(units, guessed);
+    seen(found) {
+      if (found.units.length > 0) requester.seen(found);
     },
     open: ({ calls }) => amend(deps.records, spec.name, () => ({ openCallsOfMonitors: calls })),
   };
@@ -95,9 +104,11 @@ export async function resumeNotes(
     spec,
     openRequests,
     openCallsOfMonitors = [],
-    askedUnits: noted = [],
+    askedUnits = [],
+    pulledTasks = [],
   } = deps.records.get(name) ?? {};
   if (spec === undefined || openRequests === undefined || isStorage(spec) || !hasSystemd()) return;
+  const noted = [...askedUnits, ...pulledTasks];
   const calls = isNoting(name) ? [] : [...openRequests.calls, ...openCallsOfMonitors];
   if (calls.length > 0)
     amend(deps.records, name, () => ({ openRequests: { ...openRequests, calls }, openCallsOfMonitors: [] }));

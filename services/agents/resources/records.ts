@@ -18,6 +18,8 @@ export interface ResourceRecord {
   readonly askedUnits?: readonly string[];
   /** Those among them that may be another's, because only their time ties them to this resource. */
   readonly guessedUnits?: readonly string[];
+  /** The other tasks that those pull in. */
+  readonly pulledTasks?: readonly string[];
   /** For the next daemon, which goes on with the watch of its start. */
   readonly openRequests?: OpenRequests | undefined;
   /** The same for its monitors, whose watch lasts as long as the resource runs. */

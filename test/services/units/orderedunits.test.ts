@@ -7,22 +7,26 @@ import { CALLS, hasLogind, isRunning, MARKING, script } from "./members.ts";
 const WORK = "/usr/bin/sleep 3471";
 const workerFor = (target: string) => `[Service]\nExecStart=${WORK}\n[Install]\nWantedBy=${target}.target\n`;
 const write = (unit: string, text: string) => machine.write(`/etc/systemd/system/${unit}`, text);
-const hardScript = (start: string) => script(`${start}; ${MARKING[0]}`, MARKING[1], MARKING[2], "hard");
+const hardScript = (start: string, stop = ":") =>
+  script(`${start}; ${MARKING[0]}`, `${stop}; ${MARKING[1]}`, MARKING[2], "hard");
 const outputOf = async (line: string) => (await machine.tryRun(["sh", "-c", line])).stdout;
 /** A busy machine may hide one call from the watcher. */
 const thrice = (call: string): string => `for i in 1 2 3; do ${call}; sleep 0.2; done`;
 
 /** The program of the ordered unit. It acts after the aftermath of the order, and its text is not read. */
-async function install(acts: string): Promise<void> {
-  await machine.write("/run/acts", `sleep 4; system q(${acts}); open my $done, ">/run/done"; sleep 1000`);
+async function install(acts: string, afterSeconds = 4): Promise<void> {
+  await machine.write(
+    "/run/acts",
+    `sleep ${afterSeconds}; system q(${acts}); open my $done, ">/run/done"; sleep 1000`,
+  );
   await write("front.service", "[Service]\nExecStart=perl /run/acts\n");
   await write("worker.service", workerFor("multi-user"));
   await machine.run(["sh", "-c", "rm -f /run/done; systemctl daemon-reload"]);
 }
 
-async function endsWithScript(start: string): Promise<void> {
+async function endsWithScript(start: string, stop?: string): Promise<void> {
   const driver = newDriver();
-  assert.equal((await driver.ask("start", await hardScript(start))).value, null);
+  assert.equal((await driver.ask("start", await hardScript(start, stop))).value, null);
   await until("its work", async () => (await outputOf("ls /run/done")) !== "" && isRunning(WORK));
   assert.equal((await driver.ask("stop")).value, null);
   assert.equal(await isRunning(WORK), false);
@@ -53,6 +57,54 @@ for (const [kind, order] of [
     await install(`su - -c "setsid -f ${WORK}"`);
     await endsWithScript(order);
   });
+
+for (const [what, acts] of [
+  ["session", `su - -c "setsid -f ${WORK}"`],
+  ["call", thrice("systemctl start worker")],
+  ["process", `setsid -f ${WORK}`],
+] as const)
+  test(`G14: the ${what} of a connection ends with the script that has opened and closed its socket`, async (t) => {
+    if (!(await hasLogind())) return t.skip("no logind");
+    await write("door.socket", "[Socket]\nListenStream=/run/door\nAccept=yes\n");
+    await write("door@.service", "[Service]\nExecStart=perl /run/acts\n");
+    await install(acts, 0);
+    const connect = `sleep 3; perl -MIO::Socket::UNIX -e 'IO::Socket::UNIX->new("/run/door")'`;
+    await endsWithScript(`${CALLS.replace("demo", "door.socket")}; ${connect}`, "systemctl stop door.socket");
+  });
+
+test("G14: the call of a task that an ordered timer's job pulls in counts", async () => {
+  await write("late.timer", "[Timer]\nOnActiveSec=4\nAccuracySec=1ms\n");
+  await write("late.service", "[Unit]\nWants=pulled.service\n[Service]\nExecStart=true\n");
+  await write("pulled.service", "[Service]\nType=oneshot\nExecStart=perl /run/acts\n");
+  await install(thrice("systemctl start worker"), 0);
+  await endsWithScript(CALLS.replace("demo", "late.timer"));
+  assert.doesNotMatch(await outputOf("systemctl is-active pulled"), /^activ/);
+});
+
+test("G14: a transient server has its tag in its second run too", async (t) => {
+  if (!(await hasLogind())) return t.skip("no logind");
+  await install(`su - -c "setsid -f ${WORK}"`, 0);
+  await machine.write("/run/twice", "[ -e /run/once ] && exec perl /run/acts; : >/run/once; sleep 4; exit 1");
+  await endsWithScript(thrice("systemd-run -u again -p Restart=on-failure sh /run/twice"));
+});
+
+test("a link that an ordered unit only gives another owner stays", async (t) => {
+  const uid = await startUserManager(t);
+  if (uid === null) return;
+  t.after(() => machine.run(["sh", "-c", `systemctl stop user@${uid}; rm -r ~worker/.config`]));
+  await machine.write("/etc/systemd/user/worker.service", workerFor("default"));
+  await write("front.service", "[Service]\nExecStartPre=chown -R worker /home/worker\nExecStart=sleep 999\n");
+  const systemctl = `setpriv --reuid ${uid} env XDG_RUNTIME_DIR=/run/user/${uid} systemctl --user`;
+  await machine.run([
+    "sh",
+    "-c",
+    `systemctl daemon-reload; ${systemctl} add-wants default.target worker; sleep 1`,
+  ]);
+  const driver = newDriver();
+  await driver.ask("start", await hardScript(CALLS.replace("demo", "front")));
+  assert.equal((await driver.ask("stop")).value, null);
+  assert.equal(await outputOf(`${systemctl} is-enabled worker`), "enabled\n");
+});
 
 test("G14: the call of an ordered trigger's job counts, however late it runs", async () => {
   await write("front.path", "[Path]\nPathExists=/run/due\n");
