@@ -137,3 +137,23 @@ test("R8: an outlet that is named after another node is not switched off, and pr
   assert.match(trouble, /calls this outlet beta/);
   assert.notEqual((await shoot("beta")).askedAt, null);
 });
+
+test("F10: a shot spares a plug that has got the name of the tested one", async (t) => {
+  const outlets = ["first", "second"];
+  const { wti, thrown } = await emulated(t, { outlets });
+  const fields = `type: wti, address: 127.0.0.1, port: ${wti.port}, password-file: ${passwordFile}, timeout: 2s`;
+  const { document } = read(documentWith(fields, "{device: d, outlet: first}"));
+  const deps = { journal: fileWith(""), log: pino({ enabled: false }), now: Date.now, wallClock: Date.now };
+  const { power, findings } = createPower({ ...deps, document: () => document });
+  const order = {
+    node: nodeId("alpha"),
+    action: "off",
+    outlets: [{ device: "d", outlet: "first" }],
+  } as const;
+  await power({ ...order, until: Date.now() + LONG_MS });
+  await findings.note(order.node, order.outlets, "proven");
+  outlets.reverse();
+  const { askedAt, trouble } = await power({ ...order, until: Date.now() + LONG_MS });
+  assert.deepEqual([askedAt, thrown], [null, ["1 off"]]);
+  assert.match(trouble, /has passed from plug 1, which was tested, to plug 2/);
+});
