@@ -100,17 +100,19 @@ async function newUnitsOf(
   const others = [...asked, ...servers, ...armed].filter(
     (unit) => !before.has(unit) || disabled.includes(unit),
   );
+  // One that only its time ties to the call may be a stranger's, and so may its later runs.
+  const tasks = needed
+    .filter(([unit, state]) => state.type === "oneshot" && !before.has(unit) && !isMachinesOwn(unit, state))
+    .flatMap(([unit]) =>
+      others.includes(unit) || (come.includes(unit) && !aftermath.foresees(unit)) ? [] : unit,
+    );
   const ofUsers = aftermath.userUnits.map(nameOfUserUnit);
   const guessed = others.filter((unit) => ![...asked, ...made].includes(unit) && !aftermath.foresees(unit));
   return {
     units: [...made, ...others, ...ofUsers],
     guessed: [...guessed, ...ofUsers.filter((unit) => !aftermath.foresees(unit))],
     isOpen: aftermath.isOpen || needed.some(([, { type, busy }]) => type === "oneshot" && busy),
-    tasks: needed.flatMap(([unit, state]) =>
-      state.type === "oneshot" && !before.has(unit) && !others.includes(unit) && !isMachinesOwn(unit, state)
-        ? unit
-        : [],
-    ),
+    tasks,
     come,
     passing: makesUnit(call) && waitsForItsUnit(call) ? made : [],
   };
