@@ -40,6 +40,8 @@ import {
 const KINDS = /\.(service|scope|socket|timer|path|target)$/;
 /** Leasehold's own, and Podman's health checks. */
 const HELPERS = /^(leasehold\b|[0-9a-f]{64}\b)/;
+/** Precedes a name that a stranger has given to some user's manager. No unit's name has a space. */
+const ENABLED = "--user ";
 /** A member may make up names without end. */
 const MOST_TEXTS = 200;
 /** The start time of a process is this coarse. */
@@ -60,6 +62,8 @@ export interface Scene {
   readonly over: AbortSignal;
   /** When that start began, by systemd's clock. */
   readonly since: Millis;
+  /** Those of an earlier daemon's aftermath that was still open. */
+  readonly strangers?: readonly string[];
   warn(text: string): void;
 }
 
@@ -88,6 +92,7 @@ export class Aftermath {
   readonly #reach = new Set<string>();
   readonly #found = new Set<string>();
   readonly #ofUsers = new Map<string, UserUnit>();
+  readonly #strangers: Set<string>;
   #window: Window | null = null;
   #reading: Promise<unknown> = Promise.resolve();
   #looking: Promise<unknown> = Promise.resolve();
@@ -95,6 +100,7 @@ export class Aftermath {
 
   constructor(scene: Scene) {
     this.#scene = scene;
+    this.#strangers = new Set(scene.strangers);
     if (!scene.over.aborted) Aftermath.#all.add(this);
     scene.over.addEventListener("abort", () => {
       Aftermath.#all.delete(this);
@@ -110,6 +116,11 @@ export class Aftermath {
   /** Those in the managers of users, as of the last look. The order's units may have called there. */
   get userUnits(): UserUnit[] {
     return [...this.#ofUsers.values()];
+  }
+
+  /** The units that others were seen to ask for while it is open. */
+  get strangers(): string[] {
+    return [...this.#strangers];
   }
 
   /** Whether the settings and texts of the ordered units name this one. */
@@ -232,6 +243,7 @@ export class Aftermath {
     if (goesOn || window.orderedAt !== orderedAt) return;
     window.closing.abort();
     this.#window = null;
+    this.#strangers.clear();
     for (const known of [this.#reach, this.#found])
       for (const unit of known) if (!alive.includes(unit) && !this.#ofUsers.has(unit)) known.delete(unit);
   }
@@ -254,8 +266,12 @@ export class Aftermath {
 
   async #lookAtUsers({ from, callers, steps }: Window, isOwn: (unit: string) => boolean): Promise<void> {
     const theirs = await callers.inUsersManagers(new Set([...this.#reach, ...this.#found]));
-    for (const unit of await disableOfUsersSince(from, theirs.names))
-      this.#scene.warn(describeDisabled(unit));
+    for (const each of theirs.units) this.#strangers.add(nameOfUserUnit(each));
+    for (const name of theirs.names) this.#strangers.add(ENABLED + name);
+    const spared = this.strangers.flatMap((each) =>
+      each.startsWith(ENABLED) ? each.slice(ENABLED.length) : [],
+    );
+    for (const unit of await disableOfUsersSince(from, spared)) this.#scene.warn(describeDisabled(unit));
     const begunAt = bootNow() - (monotonicNow() - from);
     const scopes = ownUserScopesSince(begunAt, this.#scene.runtimeDirectory, isOwn);
     for (const each of [...(await userUnitsBegunSince(from)), ...scopes])
@@ -263,7 +279,7 @@ export class Aftermath {
     for (const [name, { unit }] of this.#ofUsers)
       if (steps.some((step) => step.includes("--user") && asksFor(step, { unit, isTransient: false })))
         this.#reach.add(name);
-    for (const each of theirs.units) this.#ofUsers.delete(nameOfUserUnit(each));
+    for (const name of this.#strangers) this.#ofUsers.delete(name);
   }
 
   async #disable(units: readonly string[], from: Millis): Promise<void> {
@@ -321,6 +337,7 @@ export class Aftermath {
     const mayBeOwn = (unit: string): boolean => ordered.has(unit) || begun.has(unit);
     const ofMembers = new Set(others.flatMap((each) => each.#orderedAmong(rest)));
     const theirs = rest.length === 0 ? ofMembers : await callers.among(rest, ofMembers, ordered);
+    for (const { unit } of rest) if (theirs.has(unit) && !ofMembers.has(unit)) this.#strangers.add(unit);
     const followers = await followersAmong(
       rest.map(({ unit }) => unit),
       mayBeOwn,
@@ -329,6 +346,7 @@ export class Aftermath {
     // Any program may use the bus, and `systemctl --machine` needs a bridge to it.
     const hasCause = (unit: string, { type, command }: UnitState): boolean =>
       theirs.has(unit) ||
+      this.#strangers.has(unit) ||
       followers.includes(unit) ||
       type === "dbus" ||
       command.includes("systemd-stdio-bridge");

@@ -154,6 +154,8 @@ export interface OpenRequests {
   /** When the watch began, by the boot-time clock. */
   readonly beganAt: Millis;
   readonly calls: readonly Request[];
+  /** What others have asked for meanwhile. */
+  readonly strangers?: readonly string[];
 }
 
 export interface Requester extends Pick<Trial, "name" | "cgroup" | "runtimeDirectory" | "warn"> {
@@ -177,14 +179,14 @@ async function runsBefore(beganAt: Millis): Promise<UnitRuns> {
 /** Goes on with the watch of an earlier daemon, which has `noted` units. The text of the start has `spelt` others. */
 export async function resumeRequests(
   caller: Requester,
-  { beganAt, calls }: OpenRequests,
+  { beganAt, calls, strangers }: OpenRequests,
   { noted, spelt }: Readonly<Record<"noted" | "spelt", readonly string[]>>,
   over: AbortSignal,
 ): Promise<void> {
-  const watch = watchRequests(caller, over, beganAt, await runsBefore(beganAt));
+  const watch = watchRequests(caller, over, beganAt, await runsBefore(beganAt), strangers);
   watch.noted(noted);
   for (const call of calls) watch.heard(call);
-  watch.spelt(spelt);
+  watch.spelt(spelt.filter((unit) => !noted.includes(unit)));
 }
 
 export interface RequestWatch {
@@ -199,13 +201,14 @@ export function watchRequests(
   over: AbortSignal,
   beganAt = bootNow(),
   older = unitRuns(),
+  strangers: readonly string[] = [],
 ): RequestWatch {
   const { name, runtimeDirectory, lasts, seen, warn } = caller;
   const before = new Map([...older].filter(([unit]) => !caller.ofOthers.includes(unit)));
   const since = monotonicNow() - (bootNow() - beganAt);
   const until = beganAt + lasts;
   const ofUnits = Math.max(Number.isFinite(lasts) ? lasts : 0, OF_UNITS_MS);
-  const aftermath = new Aftermath({ runtimeDirectory, before, since, lasts: ofUnits, over, warn });
+  const aftermath = new Aftermath({ runtimeDirectory, before, since, strangers, lasts: ofUnits, over, warn });
   const open = new Set<Request>();
   const called = (call: Call): void => {
     if (isRequest(call.words)) heard(call);
@@ -214,7 +217,7 @@ export function watchRequests(
   const notes = unnoted.get(name) ?? new Set();
   unnoted.set(name, notes);
 
-  const tell = (): void => caller.open({ beganAt, calls: [...open] });
+  const tell = (): void => caller.open({ beganAt, calls: [...open], strangers: aftermath.strangers });
   async function follow(call: Request): Promise<void> {
     if (!hasSystemd()) return seen({ units: [], guessed: [], tasks: [] });
     const end = Math.max(until, call.begunAt + ofUnits);
@@ -224,6 +227,7 @@ export function watchRequests(
       const isCalling = existsSync(`/proc/${call.pid}`);
       const { hasArrived, isOpen, ...found } = await lookAt(call, aftermath, before, since);
       seen(found);
+      if (aftermath.strangers.length > 0) tell();
       await ordered.include({ ...found, noted: [...found.units, ...found.tasks] }, call.begunAt - TICK_MS);
       const mayGrow = (isOpen || (isCalling && !hasArrived)) && !over.aborted && bootNow() < end;
       goesOn = mayGrow || pause === FIRST_LOOK_MS;

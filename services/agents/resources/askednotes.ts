@@ -85,7 +85,7 @@ export function requesterOfMonitors(deps: Deps, spec: ResourceSpec, cgroup: stri
     seen(found) {
       if (found.units.length > 0) requester.seen(found);
     },
-    open: ({ calls }) => amend(deps.records, spec.name, () => ({ openCallsOfMonitors: calls })),
+    open: (openOfMonitors) => amend(deps.records, spec.name, () => ({ openOfMonitors })),
   };
 }
 
@@ -103,18 +103,22 @@ export async function resumeNotes(
   const {
     spec,
     openRequests,
-    openCallsOfMonitors = [],
+    openOfMonitors,
     askedUnits = [],
     pulledTasks = [],
   } = deps.records.get(name) ?? {};
   if (spec === undefined || openRequests === undefined || isStorage(spec) || !hasSystemd()) return;
   const noted = [...askedUnits, ...pulledTasks];
-  const calls = isNoting(name) ? [] : [...openRequests.calls, ...openCallsOfMonitors];
-  if (calls.length > 0)
-    amend(deps.records, name, () => ({ openRequests: { ...openRequests, calls }, openCallsOfMonitors: [] }));
+  const both = isNoting(name) ? [] : [openRequests, openOfMonitors ?? []].flat();
+  const [calls, strangers] = [
+    both.flatMap((each) => each.calls),
+    both.flatMap((each) => each.strangers ?? []),
+  ];
+  const open = { ...openRequests, calls, strangers };
+  if (calls.length > 0) amend(deps.records, name, () => ({ openRequests: open, openOfMonitors: undefined }));
   const isWatched =
     !over.aborted && (noted.length > 0 || bootNow() < openRequests.beganAt + 2 * spec.startTimeout);
   if (calls.length === 0 && hasStarted && !isWatched) return;
   const spelt = unitsStartedBy(await callsOfScript(spec));
-  await resumeRequests(requesterOf(deps, spec), { ...openRequests, calls }, { noted, spelt }, over);
+  await resumeRequests(requesterOf(deps, spec), open, { noted, spelt }, over);
 }

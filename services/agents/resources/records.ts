@@ -23,7 +23,7 @@ export interface ResourceRecord {
   /** For the next daemon, which goes on with the watch of its start. */
   readonly openRequests?: OpenRequests | undefined;
   /** The same for its monitors, whose watch lasts as long as the resource runs. */
-  readonly openCallsOfMonitors?: OpenRequests["calls"];
+  readonly openOfMonitors?: OpenRequests | undefined;
   readonly programs?: Programs;
 }
 

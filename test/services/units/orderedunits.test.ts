@@ -165,3 +165,28 @@ for (const [what, front] of [
     assert.equal((await next.ask("stop")).value, null);
     assert.equal(await isRunning(WORK), false);
   });
+
+for (const [when, startsFor] of [
+  ["after", 0],
+  ["during", 14],
+] as const)
+  test(`the next daemon spares a unit that a stranger has enabled ${when} an order`, async (t) => {
+    await install(":");
+    await write("front.service", `[Service]\nExecStartPre=sleep ${startsFor}\nExecStart=sleep 999\n`);
+    await machine.run(["sh", "-c", "rm -f /run/due; systemctl daemon-reload"]);
+    const orders = `until [ -e /run/due ]; do sleep 0.1; done; ${thrice("systemctl enable --now worker")}`;
+    await machine.run(["systemd-run", "-u", "puppet", "sh", "-c", `${orders}; sleep 999`]);
+    t.after(() => machine.run(["systemctl", "stop", "puppet"]));
+    const member = await hardScript("systemctl start --no-block front");
+    await newDriver().ask("start", member);
+    await machine.run(["sh", "-c", "sleep 4; : >/run/due; sleep 5"]);
+    await machine.run(["pkill", "-KILL", "-f", "unitdriver"]);
+    const next = newDriver();
+    assert.equal((await next.ask("start", { ...member, adopt: true })).value, null);
+    await machine.run(["sleep", "3"]);
+    assert.equal((await next.ask("stop")).value, null);
+    assert.deepEqual(
+      [await isRunning(WORK), await outputOf("systemctl is-enabled worker")],
+      [true, "enabled\n"],
+    );
+  });
