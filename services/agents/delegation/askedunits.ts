@@ -99,12 +99,20 @@ const OF_BOOT = ["sysinit.target", "basic.target"];
 const NEEDS = ["Wants", "Requires", "BindsTo", "Upholds", "OnSuccess"];
 const OF_TRIGGER = [
   "Triggers",
+  "Accept",
   "WantedBy",
   "ActiveState",
   "ActiveEnterTimestampMonotonic",
   "ActiveExitTimestampMonotonic",
 ];
 const TRIGGER = /\.(timer|path|socket)$/;
+
+/** The templates that those sockets would start with Accept=. Pure. */
+export const templatesOf = (units: readonly string[]): string[] =>
+  units.flatMap((unit) => (unit.endsWith(".socket") ? unit.replace(/(@.*)?\.socket$/, "@.service") : []));
+
+/** systemd says nothing of a template itself. Any other unit stands for itself. Pure. */
+export const instanceOf = (unit: string): string => unit.replace(/@\*?\./, "@0.");
 
 /** Whether the machine has this trigger without a call at `since`. The call may have enabled it. Pure. */
 function isMachines(text: string, since: Millis): boolean {
@@ -131,11 +139,18 @@ export interface Trigger {
   readonly starts: readonly string[];
 }
 
-/** Those of these timers, paths and sockets that a call at `since` has started, unless the machine has them anyway. */
-export async function armedAmong(triggers: readonly string[], since: Millis): Promise<Trigger[]> {
+/**
+ * Those of these timers, paths and sockets that a call at `since` has started, or `mayYet`, unless the machine has them
+ * anyway.
+ */
+export async function armedAmong(
+  triggers: readonly string[],
+  since: Millis,
+  { mayYet = false } = {},
+): Promise<Trigger[]> {
   if (triggers.length === 0) return [];
   return paragraphsIn(await systemctl(["show", `--property=Id,${OF_TRIGGER}`, "--", ...triggers]))
-    .filter((text) => property("ActiveState", text) === "active" && !isMachines(text, since))
+    .filter((text) => (mayYet || property("ActiveState", text) === "active") && !isMachines(text, since))
     .map((text) => ({
       unit: property("Id", text),
       starts: listProperty(text, "Triggers"),
@@ -157,6 +172,7 @@ export async function needsOf(
   { readsServers = false } = {},
 ): Promise<Needs> {
   const [all, steps, armed] = [[...OF_BOOT], [] as string[], namesToStart(call)];
+  const connections: string[] = [];
   const properties = `--property=Id,Type,ExecStartPre,ExecStart,ExecStartPost,${NEEDS},OnFailure,${OF_TRIGGER}`;
   for (let next = namesToStart(call); next.length > 0; all.push(...next)) {
     const texts = paragraphsIn(await systemctl(["show", properties, "--", ...next]));
@@ -170,13 +186,20 @@ export async function needsOf(
       (text) => tasks.includes(text) || /^(oneshot)?$/.test(property("Type", text)),
     );
     armed.push(...noServers.flatMap((text) => broughtUpBy(text, since)), ...unitsStartedBy(steps));
-    const named = [...texts.flatMap((text) => broughtUpBy(text, since)), ...unitsStartedBy(steps)];
+    const accepting = texts.filter((text) => property("Accept", text) === "yes" && !isMachines(text, since));
+    connections.push(...templatesOf(accepting.map((text) => property("Id", text))).map(instanceOf));
+    const named = [
+      ...connections,
+      ...texts.flatMap((text) => broughtUpBy(text, since)),
+      ...unitsStartedBy(steps),
+    ];
     next = [...new Set(named)].filter(
       (unit) => /\.(service|target|socket|path|timer)$/.test(unit) && !all.includes(unit),
     );
   }
   const triggers = [...new Set(armed)].filter((unit) => TRIGGER.test(unit));
-  return { services: all.filter((unit) => unit.endsWith(".service")), triggers, steps };
+  const services = all.filter((unit) => unit.endsWith(".service") && !connections.includes(unit));
+  return { services, triggers, steps };
 }
 
 /** The services and triggers that a call at `since` leads to, by their settings and by those texts. */

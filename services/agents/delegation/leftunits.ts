@@ -7,8 +7,9 @@ import { isShuttingDown, systemctl } from "../systemctl.ts";
 import { OF_TASK, scopesOf } from "../tags.ts";
 import { plainStates, type UnitState, unitStates } from "../unit.ts";
 import { listProperty } from "../unitstate.ts";
+import { templatesOf } from "./askedunits.ts";
 import { connectionsOf, isMachinesOwn, STOP_ROUNDS, unitRuns } from "./begununits.ts";
-import { endLeftBy, templatesOf } from "./tasktags.ts";
+import { endLeftBy } from "./tasktags.ts";
 import { nameOfUserUnit, stopUserUnits, unneededAmong, userUnitNamed } from "./userunits.ts";
 
 /** How long a shutdown waits for a unit's stop to begin. */

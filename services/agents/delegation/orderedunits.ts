@@ -7,10 +7,11 @@ import type { Millis } from "../../../consensus/core/types.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { hasOwnGuard } from "../reserved.ts";
 import { type UnitState, unitStates } from "../unit.ts";
+import { instanceOf, templatesOf } from "./askedunits.ts";
 import { isMachinesOwn } from "./begununits.ts";
 import { type Call, watchCalls } from "./calls.ts";
 import { watchEnabling } from "./enabledunits.ts";
-import { instanceOf, tagOfTask, tagTasks, templatesOf } from "./tasktags.ts";
+import { tagOfTask, tagTasks } from "./tasktags.ts";
 import { cgroupsOfUserUnits, nameOfUserUnit, userUnitNamed } from "./userunits.ts";
 
 /** A monitor may make up names without end. */

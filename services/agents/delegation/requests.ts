@@ -92,7 +92,10 @@ async function newUnitsOf(
   const servers = needed.flatMap(([unit, { type, busy, cgroup }]) =>
     type !== "oneshot" || (!busy && isPopulated(cgroup)) ? unit : [],
   );
-  const armed = (await armedAmong(needs.triggers, since)).flatMap(({ unit, starts }) => [unit, ...starts]);
+  const armed = (await armedAmong(needs.triggers, since, { mayYet: true })).flatMap(({ unit, starts }) => [
+    unit,
+    ...starts,
+  ]);
   // An earlier run of the script may have left it.
   const disabled = (await unitsAtWork(asked, before)).flatMap(({ unit, state }) =>
     state !== undefined && isDisabled(state) ? unit : [],

@@ -13,6 +13,7 @@ import { RUNTIME_UNITS, systemctl } from "../systemctl.ts";
 import { attempt, emptyMember, hasDefaultSlack, OF_TASK, scopesOf, tagOf } from "../tags.ts";
 import { reloadSystemd, type UnitState } from "../unit.ts";
 import { sharedPoll } from "../unitpoll.ts";
+import { instanceOf } from "./askedunits.ts";
 import { TRANSIENT } from "./begununits.ts";
 
 /** It sorts before a reservation, whose tag must win if the task becomes a member. */
@@ -37,13 +38,6 @@ const dropInWith = (
 TimerSlackNSec=${tag}
 LimitLOCKS=${tag}:infinity
 `;
-
-/** systemd says nothing of a template itself. Any other unit stands for itself. */
-export const instanceOf = (unit: string): string => unit.replace(/@\*?\./, "@0.");
-
-/** The templates that those sockets would start with Accept=. */
-export const templatesOf = (units: readonly string[]): string[] =>
-  units.flatMap((unit) => (unit.endsWith(".socket") ? unit.replace(/(@.*)?\.socket$/, "@.service") : []));
 
 const reloadForAll = sharedPoll(() => reloadSystemd().then(() => new Map()), 0);
 

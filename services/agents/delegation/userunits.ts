@@ -7,10 +7,9 @@ import { cgroupMount, endRemains, isPopulated } from "../cgroup.ts";
 import { userSlice } from "../tags.ts";
 import { monotonicNow } from "../unit.ts";
 import { slicePath } from "../unitstate.ts";
-import { namesInOrder } from "./askedunits.ts";
+import { instanceOf, namesInOrder } from "./askedunits.ts";
 import { STOP_ROUNDS } from "./begununits.ts";
 import { launcherAskedBy, OF_USERS } from "./launchers.ts";
-import { instanceOf } from "./tasktags.ts";
 import { hasHung, lingers, order, type State, statesOf, uidOf, usersWithManager } from "./usermanager.ts";
 
 const STOP_MS: Millis = 30_000;

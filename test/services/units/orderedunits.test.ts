@@ -81,6 +81,16 @@ test("G14: the call of a task that an ordered timer's job pulls in counts", asyn
   assert.doesNotMatch(await outputOf("systemctl is-active pulled"), /^activ/);
 });
 
+test("G14: a timer that a connection pulls in ends with the script, and so does its job", async () => {
+  await write("gate.socket", "[Socket]\nListenStream=/run/gate\nAccept=yes\n");
+  await write("gate@.service", "[Unit]\nWants=inner.timer\n[Service]\nExecStart=true\n");
+  await write("inner.timer", "[Timer]\nOnActiveSec=1ms\nAccuracySec=1ms\nUnit=front.service\n");
+  await install(`setsid -f ${WORK}`, 0);
+  const connect = `sleep 4; perl -MIO::Socket::UNIX -e 'IO::Socket::UNIX->new("/run/gate")'`;
+  await endsWithScript(`${CALLS.replace("demo", "gate.socket")}; ${connect}`);
+  assert.equal(await outputOf("systemctl is-active inner.timer"), "inactive\n");
+});
+
 test("G14: a transient server has its tag in its second run too", async (t) => {
   if (!(await hasLogind())) return t.skip("no logind");
   await install(`su - -c "setsid -f ${WORK}"`, 0);
