@@ -1,8 +1,9 @@
 /** What any node can tell from its ledger about awaited proofs and watchdogs, for status. */
 import type { NodeId } from "../consensus/core/types.ts";
+import { findingOf } from "../consensus/ledger/outlets.ts";
 import { currentSession, nodeSpecOf } from "../consensus/ledger/query.ts";
 import { awayAndUntested, describeUntested } from "../consensus/ledger/shots.ts";
-import type { Ledger } from "../consensus/ledger/types.ts";
+import type { Ledger, Outlet } from "../consensus/ledger/types.ts";
 import { awaitsProof, executorOf, neededShots } from "../consensus/ledger/unproven.ts";
 import { recentProofs, SHOT_LIMITS } from "./policy.ts";
 import { wantedWatchdog } from "./watchdog.ts";
@@ -52,7 +53,12 @@ function describeWait(ledger: Ledger, node: NodeId, wallClock: number): string {
 }
 
 function hindranceOf(ledger: Ledger, node: NodeId, wallClock: number): string | null {
-  if (nodeSpecOf(ledger, node)?.power === undefined) return "it has no fence device";
+  const levels = nodeSpecOf(ledger, node)?.power;
+  if (levels === undefined) return "it has no fence device";
+  const isWrong = (outlet: Outlet): boolean =>
+    findingOf(ledger.outlets, ledger.document, node, outlet) === "wrong";
+  if (levels.every((level) => level.some(isWrong)))
+    return "its outlet may feed another machine, so it gives no proof";
   if (recentProofs(ledger, node, wallClock).length >= SHOT_LIMITS.shots)
     return "it was switched off three times in ten minutes, and is not shot again";
   const untested = awayAndUntested(ledger, node);
