@@ -64,6 +64,8 @@ export interface Scene {
   readonly since: Millis;
   /** Those of an earlier daemon's aftermath that was still open. */
   readonly strangers?: readonly string[];
+  /** Whether another watch has taken over from it, given the units that have come. */
+  mayEnd?(come: readonly string[]): boolean;
   warn(text: string): void;
 }
 
@@ -236,7 +238,8 @@ export class Aftermath {
     for (const unit of units) this.#found.add(unit);
     if (units.length > 0) window.clients = [];
     const isBusy = [...this.#reach, ...this.#found].some((unit) => atWork.get(unit));
-    const goesOn = units.length > 0 || isBusy || age < LAUNCH_MS || (isCalling && !isTooLate);
+    const isAwaited = isCalling || (!isLast && this.#scene.mayEnd?.([...this.#found]) === false);
+    const goesOn = units.length > 0 || isBusy || age < LAUNCH_MS || (isAwaited && !isTooLate);
     // A question about all of a user's units is slow.
     if (!isTooLate && (isLast || units.length > 0 || age >= LAUNCH_MS))
       await this.#lookAtUsers(window, isOwn);

@@ -32,8 +32,13 @@ async function closedAmong(units: readonly string[]): Promise<string[]> {
   return states.flatMap(([unit, state]) => (state.active === "active" ? [] : unit));
 }
 
-/** Those that run or have left a process. Any other may have prepared the machine, as a firewall does. */
-export async function tasksAtWork(runtimeDirectory: string, tasks: readonly string[]): Promise<string[]> {
+export interface Asked {
+  readonly units: readonly string[];
+  /** Those that the units pull in. One without a process stays: it may have prepared the machine, as a firewall does. */
+  readonly tasks: readonly string[];
+}
+
+async function tasksAtWork(runtimeDirectory: string, tasks: readonly string[]): Promise<string[]> {
   return [...(tasks.length === 0 ? [] : await unitStates(tasks))].flatMap(([unit, { busy, cgroup }]) =>
     busy || isPopulated([cgroup, ...scopesOf(runtimeDirectory, OF_TASK + unit)]) ? unit : [],
   );
@@ -42,16 +47,18 @@ export async function tasksAtWork(runtimeDirectory: string, tasks: readonly stri
 /** Stops those that still run, unless the machine has a use of its own for them. Returns their names. */
 export async function stopLeftUnits(
   runtimeDirectory: string,
-  asked: readonly string[],
+  { units, tasks }: Asked,
   timeout: Millis,
 ): Promise<string[]> {
+  const asked = [...units, ...(await tasksAtWork(runtimeDirectory, tasks))];
+  const idle = tasks.filter((unit) => !asked.includes(unit));
   const ofUsers = await stopUserUnits(await unneededAmong(asked.flatMap(userUnitNamed)), timeout);
   const ofSystem = asked.filter((unit) => userUnitNamed(unit).length === 0);
   const stopped = new Set(ofUsers.map(nameOfUserUnit));
   for (let round = 0, count = -1; round < STOP_ROUNDS && count < stopped.size; round++) {
     count = stopped.size;
     const connections = connectionsOf(await closedAmong(ofSystem));
-    for (const unit of await stopSystemUnits([...ofSystem, ...connections], timeout)) stopped.add(unit);
+    for (const unit of await stopSystemUnits([...ofSystem, ...connections], idle, timeout)) stopped.add(unit);
   }
   // A unit that is spared has its sessions for a use of its own.
   const [runs, services] = [unitRuns(), ofSystem.filter((unit) => unit.endsWith(".service"))];
@@ -62,8 +69,13 @@ export async function stopLeftUnits(
   return [...stopped];
 }
 
-async function stopSystemUnits(asked: readonly string[], timeout: Millis): Promise<string[]> {
-  const others = asked.filter((unit) => !hasOwnGuard(unit));
+/** The `idle` are not stopped, but are no reason to spare what they need. */
+async function stopSystemUnits(
+  asked: readonly string[],
+  idle: readonly string[],
+  timeout: Millis,
+): Promise<string[]> {
+  const others = [...asked, ...idle].filter((unit) => !hasOwnGuard(unit));
   if (others.length === 0) return [];
   const states = await unitStates(others);
   const cgroupsOf = (unit: string): string[] => (unit.endsWith(".service") ? [states.get(unit)!.cgroup] : []);
@@ -76,6 +88,7 @@ async function stopSystemUnits(asked: readonly string[], timeout: Millis): Promi
   // What a spared unit needs is spared too.
   for (const _ of users)
     left = left.filter((unit, _, all) => users.get(unit)!.every((each) => all.includes(each)));
+  left = left.filter((unit) => !idle.includes(unit));
   if (left.length === 0) return [];
   // At a shutdown, systemd stops some units only after this daemon.
   if (await isShuttingDown()) {

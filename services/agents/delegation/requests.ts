@@ -106,9 +106,8 @@ async function newUnitsOf(
   // One that only its time ties to the call may be a stranger's, and so may its later runs.
   const tasks = needed
     .filter(([unit, state]) => state.type === "oneshot" && !before.has(unit) && !isMachinesOwn(unit, state))
-    .flatMap(([unit]) =>
-      others.includes(unit) || (come.includes(unit) && !aftermath.foresees(unit)) ? [] : unit,
-    );
+    .filter(([unit, state]) => state.remainsAfterExit || !come.includes(unit) || aftermath.foresees(unit))
+    .flatMap(([unit]) => (others.includes(unit) ? [] : unit));
   const ofUsers = aftermath.userUnits.map(nameOfUserUnit);
   const guessed = others.filter((unit) => ![...asked, ...made].includes(unit) && !aftermath.foresees(unit));
   return {
@@ -211,7 +210,19 @@ export function watchRequests(
   const since = monotonicNow() - (bootNow() - beganAt);
   const until = beganAt + lasts;
   const ofUnits = Math.max(Number.isFinite(lasts) ? lasts : 0, OF_UNITS_MS);
-  const aftermath = new Aftermath({ runtimeDirectory, before, since, strangers, lasts: ofUnits, over, warn });
+  /** The calls whose units have no watch yet, and the units that had come at the last look. */
+  const unwatched = new Set<Request>();
+  let watched: readonly string[] = [];
+  const aftermath = new Aftermath({
+    mayEnd: (come) => unwatched.size === 0 && come.every((unit) => watched.includes(unit)),
+    runtimeDirectory,
+    before,
+    since,
+    strangers,
+    lasts: ofUnits,
+    over,
+    warn,
+  });
   const open = new Set<Request>();
   const called = (call: Call): void => {
     if (isRequest(call.words)) heard(call);
@@ -232,13 +243,18 @@ export function watchRequests(
       seen(found);
       if (aftermath.strangers.length > 0) tell();
       await ordered.include({ ...found, noted: [...found.units, ...found.tasks] }, call.begunAt - TICK_MS);
+      unwatched.delete(call);
+      watched = found.come;
       const mayGrow = (isOpen || (isCalling && !hasArrived)) && !over.aborted && bootNow() < end;
       goesOn = mayGrow || pause === FIRST_LOOK_MS;
     }
   }
   function heard({ words, ids, begunAt, pid }: Request): void {
     const call = { words, ids, begunAt, pid };
-    if (hasSystemd() && (isOrder(words) || isUsersOrder(words))) aftermath.follow(call);
+    if (hasSystemd() && (isOrder(words) || isUsersOrder(words))) {
+      unwatched.add(call);
+      aftermath.follow(call);
+    }
     keepNoting(async () => {
       open.add(call);
       tell();

@@ -4,7 +4,7 @@ import { bootNow } from "../../../network/kernel/clock.ts";
 import { isStorage } from "../../disknames.ts";
 import type { ResourceSpec } from "../../port.ts";
 import { unitsStartedBy } from "../delegation/askedunits.ts";
-import { tasksAtWork } from "../delegation/leftunits.ts";
+import type { Asked } from "../delegation/leftunits.ts";
 import { isNoting, type Requester, resumeRequests } from "../delegation/requests.ts";
 import { callsOfStart } from "../delegation/wrappedunits.ts";
 import { hasSystemd } from "../systemctl.ts";
@@ -44,13 +44,13 @@ function amend(
   if (record !== undefined) records.put({ ...record, ...change(record) });
 }
 
-/** What the resource's stop must end, unless another has a use for it. Throws if systemd does not answer. */
-export async function unitsToEnd({ records, runtimeDirectory }: Deps, name: string): Promise<string[]> {
+/** Without those that another resource has asked for too. */
+export function unitsOnlyOf(records: ResourceRecords, name: string): Asked {
   const { askedUnits = [], pulledTasks = [] } = records.get(name) ?? {};
   const others = records.all().filter(({ spec, phase }) => spec.name !== name && phase !== "stopping");
+  const isOwn = (unit: string): boolean => !unitsOfOthers(records, name).includes(unit);
   const tasks = pulledTasks.filter((unit) => !others.some((each) => each.pulledTasks?.includes(unit)));
-  const all = [...askedUnits, ...(await tasksAtWork(runtimeDirectory, tasks))];
-  return all.filter((unit) => !unitsOfOthers(records, name).includes(unit));
+  return { units: askedUnits.filter(isOwn), tasks: tasks.filter(isOwn) };
 }
 
 /** For the calls of its start, and of the daemons that this leaves. */

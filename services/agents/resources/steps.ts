@@ -23,7 +23,7 @@ import { notedMount } from "../storage/ownmount.ts";
 import { thaw } from "../storage/preparations.ts";
 import { emptyMember, scopesOf, tagOf } from "../tags.ts";
 import { type Health, works } from "./agent.ts";
-import { callsOfScript, requesterOf, requesterOfMonitors, resumeNotes, unitsToEnd } from "./askednotes.ts";
+import { callsOfScript, requesterOf, requesterOfMonitors, resumeNotes, unitsOnlyOf } from "./askednotes.ts";
 import { agentOf, mayWrapUnits, missingAgent } from "./kinds.ts";
 import { lsbProgram } from "./lsb.ts";
 import { hasLeftovers, type OperationDeps, operate } from "./operations.ts";
@@ -259,7 +259,7 @@ export async function stopResource(deps: StepDeps, name: string, timeout: Millis
   if (spec.onlyProcesses) await killProcesses();
   await resumed;
   await requestsNoted(name);
-  const asked = await unitsToEnd(deps, name);
+  const asked = unitsOnlyOf(deps.records, name);
   for (const unit of await stopLeftUnits(deps.runtimeDirectory, asked, request.timeout))
     deps.onTrouble(
       name,

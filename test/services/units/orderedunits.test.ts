@@ -5,7 +5,9 @@ import { machine, newDriver, startUserManager, until } from "./machine.ts";
 import { CALLS, hasLogind, isRunning, MARKING, script } from "./members.ts";
 
 const WORK = "/usr/bin/sleep 3471";
-const workerFor = (target: string) => `[Service]\nExecStart=${WORK}\n[Install]\nWantedBy=${target}.target\n`;
+/** The call that starts it lasts, so that no load hides it from the watcher. */
+const workerFor = (target: string) =>
+  `[Service]\nExecStartPre=sleep 1\nExecStart=${WORK}\n[Install]\nWantedBy=${target}.target\n`;
 const write = (unit: string, text: string) => machine.write(`/etc/systemd/system/${unit}`, text);
 const hardScript = (start: string, stop = ":") =>
   script(`${start}; ${MARKING[0]}`, `${stop}; ${MARKING[1]}`, MARKING[2], "hard");
@@ -89,6 +91,27 @@ test("G14: a timer that a connection pulls in ends with the script, and so does 
   const connect = `sleep 4; perl -MIO::Socket::UNIX -e 'IO::Socket::UNIX->new("/run/gate")'`;
   await endsWithScript(`${CALLS.replace("demo", "gate.socket")}; ${connect}`);
   assert.equal(await outputOf("systemctl is-active inner.timer"), "inactive\n");
+});
+
+test("G14: a pulled-in task that stays active spares its server only if a stranger needs that task", async (t) => {
+  const needing = (unit: string, service: string) =>
+    `[Unit]\nRequires=${unit}\nAfter=${unit}\n[Service]\n${service}\n`;
+  await install(":");
+  await write(
+    "migration.service",
+    needing("worker.service", "Type=oneshot\nRemainAfterExit=yes\nExecStart=true"),
+  );
+  for (const unit of ["front", "stranger"])
+    await write(`${unit}.service`, needing("migration.service", "ExecStartPre=sleep 2\nExecStart=sleep 999"));
+  await machine.run(["systemctl", "daemon-reload"]);
+  t.after(() => machine.run(["systemctl", "stop", "stranger"]));
+  for (const isNeeded of [false, true]) {
+    const driver = newDriver();
+    await driver.ask("start", await hardScript(CALLS.replace("demo", "front")));
+    if (isNeeded) await machine.run(["sh", "-c", "sleep 3; systemctl start stranger"]);
+    assert.equal((await driver.ask("stop")).value, null);
+    assert.equal(await isRunning(WORK), isNeeded);
+  }
 });
 
 test("G14: a transient server has its tag in its second run too", async (t) => {
