@@ -107,10 +107,6 @@ const OF_TRIGGER = [
 ];
 const TRIGGER = /\.(timer|path|socket)$/;
 
-/** The templates that those sockets would start with Accept=. Pure. */
-export const templatesOf = (units: readonly string[]): string[] =>
-  units.flatMap((unit) => (unit.endsWith(".socket") ? unit.replace(/(@.*)?\.socket$/, "@.service") : []));
-
 /** systemd says nothing of a template itself. Any other unit stands for itself. Pure. */
 export const instanceOf = (unit: string): string => unit.replace(/@\*?\./, "@0.");
 
@@ -161,6 +157,8 @@ export interface Needs {
   readonly services: readonly string[];
   /** Those of the call, its targets and its tasks. A server's own count only if it counts as a task. */
   readonly triggers: readonly string[];
+  /** Those that get an instance for each connection to one of those sockets. */
+  readonly templates: readonly string[];
   /** The steps of the tasks among them. */
   readonly steps: readonly string[];
 }
@@ -187,7 +185,9 @@ export async function needsOf(
     );
     armed.push(...noServers.flatMap((text) => broughtUpBy(text, since)), ...unitsStartedBy(steps));
     const accepting = texts.filter((text) => property("Accept", text) === "yes" && !isMachines(text, since));
-    connections.push(...templatesOf(accepting.map((text) => property("Id", text))).map(instanceOf));
+    connections.push(
+      ...accepting.map((text) => property("Id", text).replace(/(@.*)?\.socket$/, "@0.service")),
+    );
     const named = [
       ...connections,
       ...texts.flatMap((text) => broughtUpBy(text, since)),
@@ -199,7 +199,10 @@ export async function needsOf(
   }
   const triggers = [...new Set(armed)].filter((unit) => TRIGGER.test(unit));
   const services = all.filter((unit) => unit.endsWith(".service") && !connections.includes(unit));
-  return { services, triggers, steps };
+  const templates = all.flatMap((unit) =>
+    connections.length > 0 && unit.endsWith("@0.service") ? unit.replace("@0.", "@.") : [],
+  );
+  return { services, triggers, templates, steps };
 }
 
 /** The services and triggers that a call at `since` leads to, by their settings and by those texts. */

@@ -7,7 +7,6 @@ import { isShuttingDown, systemctl } from "../systemctl.ts";
 import { OF_TASK, scopesOf } from "../tags.ts";
 import { plainStates, type UnitState, unitStates } from "../unit.ts";
 import { listProperty } from "../unitstate.ts";
-import { templatesOf } from "./askedunits.ts";
 import { connectionsOf, isMachinesOwn, STOP_ROUNDS, unitRuns } from "./begununits.ts";
 import { endLeftBy } from "./tasktags.ts";
 import { nameOfUserUnit, stopUserUnits, unneededAmong, userUnitNamed } from "./userunits.ts";
@@ -25,9 +24,9 @@ export async function usersOf(unit: string): Promise<string[]> {
     : [...(await unitStates(users))].flatMap(([each, { active }]) => (active === "active" ? each : []));
 }
 
-/** Their connections outlast them. */
-async function closedAmong(units: readonly string[]): Promise<string[]> {
-  const sockets = units.filter((unit) => unit.endsWith(".socket"));
+/** Those whose socket is closed, by the name that it has or would have. Its connections outlast it. */
+async function closedAmong(templates: readonly string[]): Promise<string[]> {
+  const sockets = templates.map((unit) => unit.replace("@.service", ".socket"));
   const states = sockets.length === 0 ? [] : [...(await plainStates(sockets))];
   return states.flatMap(([unit, state]) => (state.active === "active" ? [] : unit));
 }
@@ -50,21 +49,29 @@ export async function stopLeftUnits(
   { units, tasks }: Asked,
   timeout: Millis,
 ): Promise<string[]> {
-  const asked = [...units, ...(await tasksAtWork(runtimeDirectory, tasks))];
-  const idle = tasks.filter((unit) => !asked.includes(unit));
-  const ofUsers = await stopUserUnits(await unneededAmong(asked.flatMap(userUnitNamed)), timeout);
-  const ofSystem = asked.filter((unit) => userUnitNamed(unit).length === 0);
+  const ofUsers = await stopUserUnits(await unneededAmong(units.flatMap(userUnitNamed)), timeout);
+  const ofSystem = units.filter((unit) => userUnitNamed(unit).length === 0);
+  const templates = ofSystem.filter((unit) => unit.endsWith("@.service"));
+  const named = ofSystem.filter((unit) => !templates.includes(unit));
   const stopped = new Set(ofUsers.map(nameOfUserUnit));
-  for (let round = 0, count = -1; round < STOP_ROUNDS && count < stopped.size; round++) {
-    count = stopped.size;
-    const connections = connectionsOf(await closedAmong(ofSystem));
-    for (const unit of await stopSystemUnits([...ofSystem, ...connections], idle, timeout)) stopped.add(unit);
+  // A unit's stop may start its follower, and that may start the unit again.
+  for (let round = 0; ; round++) {
+    const atWork = [
+      ...named,
+      ...(await tasksAtWork(runtimeDirectory, tasks)),
+      ...connectionsOf(await closedAmong(templates)),
+    ];
+    const idle = tasks.filter((unit) => !atWork.includes(unit));
+    const ended = await stopSystemUnits(atWork, idle, timeout);
+    if (ended.length === 0) break;
+    if (round === STOP_ROUNDS) throw new Error(`something starts ${ended.join(", ")} again`);
+    for (const unit of ended) stopped.add(unit);
   }
   // A unit that is spared has its sessions for a use of its own.
-  const [runs, services] = [unitRuns(), ofSystem.filter((unit) => unit.endsWith(".service"))];
-  const hasConnection = (unit: string): boolean => connectionsOf([unit]).length > 0;
-  const templates = templatesOf(ofSystem.filter((unit) => !hasConnection(unit)));
-  for (const unit of [...services.filter((each) => !runs.has(each)), ...templates])
+  const runs = unitRuns();
+  const isOver = (unit: string): boolean =>
+    !runs.has(unit) && connectionsOf([unit.replace("@.service", ".socket")]).length === 0;
+  for (const unit of [...ofSystem, ...tasks].filter((each) => each.endsWith(".service") && isOver(each)))
     await endLeftBy(runtimeDirectory, unit, timeout);
   return [...stopped];
 }

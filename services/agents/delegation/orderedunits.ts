@@ -7,7 +7,7 @@ import type { Millis } from "../../../consensus/core/types.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { hasOwnGuard } from "../reserved.ts";
 import { type UnitState, unitStates } from "../unit.ts";
-import { instanceOf, templatesOf } from "./askedunits.ts";
+import { instanceOf } from "./askedunits.ts";
 import { isMachinesOwn } from "./begununits.ts";
 import { type Call, watchCalls } from "./calls.ts";
 import { watchEnabling } from "./enabledunits.ts";
@@ -52,8 +52,7 @@ export class OrderedUnits {
   /** Takes what an order at `orderedAt` has led to, by the boot-time clock. Throws if systemd does not answer. */
   async include({ noted, come = [], passing = [] }: Ordered, orderedAt: Millis): Promise<void> {
     const { runtimeDirectory } = this.#orderer;
-    const ofSystem = (units: readonly string[]) => units.filter((unit) => userUnitNamed(unit).length === 0);
-    const own = [...ofSystem(noted), ...templatesOf(ofSystem(noted))];
+    const own = noted.filter((unit) => userUnitNamed(unit).length === 0);
     const units = [...new Set([...own, ...come])].filter(
       (unit) => /\.(service|scope)$/.test(unit) && !hasOwnGuard(unit),
     );

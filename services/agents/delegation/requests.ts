@@ -17,6 +17,7 @@ import {
   makesUnit,
   namesToStart,
   needsOf,
+  reachOf,
   servicesAskedBy,
   waitsForItsUnit,
 } from "./askedunits.ts";
@@ -111,7 +112,7 @@ async function newUnitsOf(
   const ofUsers = aftermath.userUnits.map(nameOfUserUnit);
   const guessed = others.filter((unit) => ![...asked, ...made].includes(unit) && !aftermath.foresees(unit));
   return {
-    units: [...made, ...others, ...ofUsers],
+    units: [...made, ...others, ...needs.templates, ...ofUsers],
     guessed: [...guessed, ...ofUsers.filter((unit) => !aftermath.foresees(unit))],
     isOpen: aftermath.isOpen || needed.some(([, { type, busy }]) => type === "oneshot" && busy),
     tasks,
@@ -188,7 +189,11 @@ export async function resumeRequests(
   const watch = watchRequests(caller, over, beganAt, await runsBefore(beganAt), strangers);
   watch.noted(noted);
   for (const call of calls) watch.heard(call);
-  watch.spelt(spelt.filter((unit) => !noted.includes(unit)));
+  // The earlier daemon has heard the order for a unit that leads to a noted one.
+  for (const unit of spelt) {
+    const { units } = await reachOf(["systemctl", "start", unit], 0);
+    if (!units.some((each) => noted.includes(each))) watch.spelt([unit]);
+  }
 }
 
 export interface RequestWatch {

@@ -114,6 +114,33 @@ test("G14: a pulled-in task that stays active spares its server only if a strang
   }
 });
 
+test("G14: the follower that the node's own stop sets off ends too", async () => {
+  await install(":");
+  await write("healer.service", `[Service]\nType=oneshot\nExecStart=${WORK}\n`);
+  const fails = `sh -c 'trap "exit 143" TERM; sleep 999 & wait'`;
+  await write("front.service", `[Unit]\nOnFailure=healer.service\n[Service]\nExecStart=${fails}\n`);
+  await machine.run(["systemctl", "daemon-reload"]);
+  const driver = newDriver();
+  await driver.ask("start", await hardScript(CALLS.replace("demo", "front")));
+  assert.equal((await driver.ask("stop")).value, null);
+  assert.doesNotMatch(await outputOf("systemctl is-active healer"), /^activ/);
+  assert.ok(driver.troubles.some((text) => text.includes("left healer.service running")));
+});
+
+test("G14: what a connection pulls in by its instance ends, and the namesake of a plain socket does not", async (t) => {
+  await write("hall.socket", "[Socket]\nListenStream=/run/hall\nAccept=yes\n");
+  await write("hall@.service", "[Unit]\nWants=guest@%i.service\n[Service]\nExecStart=true\n");
+  await write("guest@.service", `[Service]\nExecStartPre=touch /run/done\nExecStart=${WORK}\n`);
+  await write("front.socket", "[Socket]\nListenStream=/run/front\n");
+  await write("front@.service", "[Service]\nExecStart=sleep 3472\n");
+  await install(":");
+  await machine.run(["systemctl", "start", "front@8080"]);
+  t.after(() => machine.run(["systemctl", "stop", "front@8080"]));
+  const connect = `sleep 4; perl -MIO::Socket::UNIX -e 'IO::Socket::UNIX->new("/run/hall")'`;
+  await endsWithScript(`${thrice("systemctl start hall.socket front.socket")}; ${connect}`);
+  assert.equal(await isRunning("sleep 3472"), true);
+});
+
 test("G14: a transient server has its tag in its second run too", async (t) => {
   if (!(await hasLogind())) return t.skip("no logind");
   await install(`su - -c "setsid -f ${WORK}"`, 0);
@@ -209,8 +236,9 @@ for (const [when, startsFor] of [
     await machine.run(["sh", "-c", "rm -f /run/due; systemctl daemon-reload"]);
     const orders = `until [ -e /run/due ]; do sleep 0.1; done; ${thrice("systemctl enable --now worker")}`;
     await machine.run(["systemd-run", "-u", "puppet", "sh", "-c", `${orders}; sleep 999`]);
-    t.after(() => machine.run(["systemctl", "stop", "puppet"]));
-    const member = await hardScript("systemctl start --no-block front");
+    t.after(() => machine.run(["systemctl", "stop", "puppet", "front.target"]));
+    await write("front.target", "[Unit]\nWants=front.service\n");
+    const member = await hardScript("systemctl start --no-block front.target");
     await newDriver().ask("start", member);
     await machine.run(["sh", "-c", "sleep 4; : >/run/due; sleep 5"]);
     await machine.run(["pkill", "-KILL", "-f", "unitdriver"]);
