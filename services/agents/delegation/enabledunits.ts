@@ -68,8 +68,8 @@ async function linksSince(since: number, top: string): Promise<string[]> {
   const made = await Promise.all(all.map((link) => lstat(link).catch(() => null)));
   // A clock that is behind, as after a boot, dates older links in the future.
   const isNew = (madeAt = 0): boolean => madeAt >= since && madeAt <= Date.now() + TICK_MS;
-  // Unlike its ctime, that time outlasts a chown.
-  return all.filter((_, i) => isNew(made[i]?.mtimeMs));
+  // A chown renews the ctime, and a copy may keep the mtime.
+  return all.filter((_, i) => isNew(made[i]?.birthtimeMs || made[i]?.ctimeMs));
 }
 
 /** The links by which the boot starts these units, if they were made since that wall time. */

@@ -33,14 +33,18 @@ async function closedAmong(templates: readonly string[]): Promise<string[]> {
 
 export interface Asked {
   readonly units: readonly string[];
-  /** Those that the units pull in. One without a process stays: it may have prepared the machine, as a firewall does. */
+  /** Those that the units pull in. */
   readonly tasks: readonly string[];
 }
 
+/** Any other may have prepared the machine, as a package's firewall does. */
 async function tasksAtWork(runtimeDirectory: string, tasks: readonly string[]): Promise<string[]> {
-  return [...(tasks.length === 0 ? [] : await unitStates(tasks))].flatMap(([unit, { busy, cgroup }]) =>
-    busy || isPopulated([cgroup, ...scopesOf(runtimeDirectory, OF_TASK + unit)]) ? unit : [],
-  );
+  const isAtWork = (unit: string, { busy, cgroup, active, isSites, endsBy }: UnitState): boolean =>
+    busy ||
+    (active === "active" && isSites === true && endsBy !== undefined) ||
+    isPopulated([cgroup, ...scopesOf(runtimeDirectory, OF_TASK + unit)]);
+  const states = tasks.length === 0 ? [] : [...(await unitStates(tasks))];
+  return states.flatMap(([unit, state]) => (isAtWork(unit, state) ? unit : []));
 }
 
 /** Stops those that still run, unless the machine has a use of its own for them. Returns their names. */

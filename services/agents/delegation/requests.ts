@@ -117,7 +117,7 @@ async function newUnitsOf(
     isOpen: aftermath.isOpen || needed.some(([, { type, busy }]) => type === "oneshot" && busy),
     tasks,
     come,
-    passing: makesUnit(call) && waitsForItsUnit(call) ? made : [],
+    passing: makesUnit(call) && waitsForItsUnit(call) && !call.join().includes("Restart=") ? made : [],
   };
 }
 

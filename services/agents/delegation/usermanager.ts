@@ -64,22 +64,17 @@ export async function newLinksIn(uid: number, since: number): Promise<string[]> 
   const path = await order(uid, ["show", "--value", "--property=UnitPath"]);
   const folder = /^(\S+\/user)\.control\s/.exec(path)?.[1];
   if (folder === undefined) return [];
-  const search = [
-    "find",
-    `${folder}/`,
-    "-maxdepth",
-    "2",
-    "-type",
-    "l",
-    "-newermt",
-    `@${since / 1000}`,
-    "!",
-    "-newermt",
-    "1 second",
-  ];
+  const changed = ["-newerct", `@${since / 1000}`, "!", "-newerct", "1 second"];
+  const births = ["-exec", "stat", "--format=%.3W %n", "--", "{}", "+"];
+  const search = ["find", `${folder}/`, "-maxdepth", "2", "-type", "l", ...changed, ...births];
   // It fails where the user has no such folder.
   const found = await runAs(uid, search).catch((error) => (hasHung(error) ? Promise.reject(error) : ""));
-  return found.split("\n").filter((link) => /\.(wants|requires|upholds)$/.test(dirname(link)));
+  // A chown renews the ctime too. A file system that knows no time of birth says 0.
+  return [...found.matchAll(/^([\d.]+) (.*)/gm)].flatMap(([, bornAt, link = ""]) =>
+    (1000 * Number(bornAt) || since) >= since && /\.(wants|requires|upholds)$/.test(dirname(link))
+      ? link
+      : [],
+  );
 }
 
 export async function removeLinks(uid: number, links: readonly string[]): Promise<void> {

@@ -32,7 +32,7 @@ const unitsOfOthers = (records: ResourceRecords, name: string): string[] =>
   records
     .all()
     .flatMap(({ spec, phase, ...noted }) =>
-      spec.name === name || phase === "stopping" ? [] : sureAmong(noted),
+      spec.name === name || phase === "stopping" ? [] : [...sureAmong(noted), ...(noted.pulledTasks ?? [])],
     );
 
 function amend(
@@ -47,10 +47,8 @@ function amend(
 /** Without those that another resource has asked for too. */
 export function unitsOnlyOf(records: ResourceRecords, name: string): Asked {
   const { askedUnits = [], pulledTasks = [] } = records.get(name) ?? {};
-  const others = records.all().filter(({ spec, phase }) => spec.name !== name && phase !== "stopping");
   const isOwn = (unit: string): boolean => !unitsOfOthers(records, name).includes(unit);
-  const tasks = pulledTasks.filter((unit) => !others.some((each) => each.pulledTasks?.includes(unit)));
-  return { units: askedUnits.filter(isOwn), tasks: tasks.filter(isOwn) };
+  return { units: askedUnits.filter(isOwn), tasks: pulledTasks.filter(isOwn) };
 }
 
 /** For the calls of its start, and of the daemons that this leaves. */

@@ -141,11 +141,24 @@ test("G14: what a connection pulls in by its instance ends, and the namesake of 
   assert.equal(await isRunning("sleep 3472"), true);
 });
 
+test("G14: a link that a script copies with its times is new, and the site's pulled-in task is undone", async () => {
+  await install(":");
+  const exports = "Type=oneshot\nRemainAfterExit=yes\nExecStart=touch /run/done\nExecStop=rm /run/done";
+  await write("export.service", `[Service]\n${exports}\n`);
+  await write("front.service", "[Unit]\nWants=export.service\n[Service]\nExecStart=sleep 999\n");
+  const link =
+    "ln -sfn /etc/systemd/system/worker.service /run/worker.service; touch -hd 2020-01-01 /run/worker.service";
+  await machine.run(["sh", "-c", `${link}; systemctl daemon-reload`]);
+  const copies = "cp -a /run/worker.service /etc/systemd/system/multi-user.target.wants/";
+  await endsWithScript(`${copies}; ${thrice("systemctl start front worker")}`);
+  assert.equal(await outputOf("systemctl is-enabled worker; ls /run/done"), "disabled\n");
+});
+
 test("G14: a transient server has its tag in its second run too", async (t) => {
   if (!(await hasLogind())) return t.skip("no logind");
   await install(`su - -c "setsid -f ${WORK}"`, 0);
   await machine.write("/run/twice", "[ -e /run/once ] && exec perl /run/acts; : >/run/once; sleep 4; exit 1");
-  await endsWithScript(thrice("systemd-run -u again -p Restart=on-failure sh /run/twice"));
+  await endsWithScript(thrice("setsid -f systemd-run --wait -u again -p Restart=on-failure sh /run/twice"));
 });
 
 test("a link that an ordered unit only gives another owner stays", async (t) => {
