@@ -1,6 +1,7 @@
 /** A unit that a script with hard proofs has ordered acts for that script (G14). */
 import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import { machine, newDriver, startUserManager, until } from "./machine.ts";
 import { CALLS, hasLogind, isRunning, MARKING, script } from "./members.ts";
 
@@ -184,8 +185,13 @@ test("G14: the call of an ordered trigger's job counts, however late it runs", a
   await install(thrice("systemctl start worker"));
   const { spec } = await hardScript(CALLS.replace("demo", "front.path"));
   const [driver, startTimeout] = [newDriver(), 5000];
-  assert.equal((await driver.ask("start", { spec: { ...spec, startTimeout } })).value, null);
-  await machine.run(["sh", "-c", `sleep ${(2 * startTimeout) / 1000}; : >/run/due`]);
+  assert.equal(
+    (await driver.ask("start", { spec: { ...spec, startTimeout }, deadline: 600_000 })).value,
+    null,
+  );
+  // For a minute after the order, each call would count anyway.
+  await sleep(60_000);
+  await machine.run(["touch", "/run/due"]);
   await until("its work", async () => (await outputOf("ls /run/done")) !== "");
   assert.equal((await driver.ask("stop")).value, null);
   assert.equal(await isRunning(WORK), false);
