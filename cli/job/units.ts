@@ -77,6 +77,8 @@ sub look_at_caller {
   for my $unit ($is_runner ? unit_of_runner($pid, $manager, $awaits_end ? undef : $first) : @named) {
     my ($key, @found) = ("$manager $unit", $awaits_end ? 1 : 0, run_of($manager, $unit), $since);
     $waiting_since{$key} = $since / 1000;
+    # The client outlives its run by a moment, and the next run is another's.
+    next if !$is_last && $first eq 'start' && $found[1] eq '-' && $of_systemd{$key} && $of_systemd{$key}[2] == $since;
     next if $of_systemd{$key} && ("@{$of_systemd{$key}}" eq "@found" || $of_systemd{$key}[0] == ${DOOMED});
     $of_systemd{$key} = [@found];
     delete $is_traced{$key};

@@ -29,9 +29,12 @@ sub has_remains {
   my %facts = map { $_ => [parent_and_birth($_), variable_of($_, 'INVOCATION_ID')] } processes_of_units($state);
   # An earlier run's worker may have young children, also detached ones. A timer's run is the machine's.
   my %is_earlier = map { $_->[2] && $_->[1] < $began ? ($_->[2] => 1) : () } values %facts;
+  # systemd dates a run after it has forked the first command.
+  my %is_current = map { $_ => 1 } @$state{qw(MainPID ControlPID)}, $ended < 9e15 && $state->{InvocationID} || ();
   return scalar grep {
     my ($parent, $birth, $run) = @{$facts{$_}};
-    !$facts{$parent} && $birth >= $began && $birth < $ended && !$is_earlier{$run} && !variable_of($_, 'TRIGGER_UNIT');
+    !$facts{$parent} && $birth >= $began && $birth < $ended && !$is_earlier{$run} && !$is_current{$_}
+      && !$is_current{$run} && !variable_of($_, 'TRIGGER_UNIT');
   } keys %facts;
 }
 # The states of such tasks among those that the unit's start has pulled in.

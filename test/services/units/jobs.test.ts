@@ -113,9 +113,15 @@ test("G13: a server that a job has started stays, and so does a later run of its
 
   await install("task", "oneshot");
   await startJob("systemctl start task; : >/run/awaited; sleep 1000");
-  await machine.run(["systemctl", "stop", "task"]);
-  await until("the client's end", () => has("/run/awaited"));
-  await machine.run(["systemctl", "start", "--no-block", "task"]);
+  // On a busy machine, the client outlives its task for several of the guard's looks.
+  const client = "-fx 'systemctl start task'";
+  await machine.run([
+    "sh",
+    "-c",
+    `pkill -STOP ${client}; systemctl stop task; sleep 1; pkill -CONT ${client}`,
+  ]);
+  const later = "until [ -e /run/awaited ]; do sleep 0.01; done; systemctl start --no-block task";
+  await machine.run(["timeout", "20", "sh", "-c", later]);
   await until("the later run", works);
   await endJob("USR2");
   assert.ok(await works());
