@@ -74,7 +74,7 @@ async function check(job: Extract<Job, { type: "check" }>): Promise<ApplyVerdict
   const guarded = withGuardedMembers(checked, source, restored ?? current, states);
   const failing = checked.changes.length === 0 ? job.failing : [];
   const forced = force
-    ? { states, withGuests: await forcedIn(checked.document, states, failing), restored }
+    ? { states, withGuests: await forcedIn(checked.document, states, failing), failing, restored }
     : null;
   const allowed = await withAllowedWork(guarded, current, forced);
   if (!allowed.ok) return allowed;

@@ -1,7 +1,14 @@
 /** What the holder proposes about each group, in batches: Release and Report. Pure. */
 
 import type { Millis } from "../consensus/core/types.ts";
-import { CAUSES_FROM, type Cause, causeAt, hasCause, PHRASES } from "../consensus/ledger/causes.ts";
+import {
+  CAUSES_FROM,
+  type Cause,
+  causeAt,
+  endsPromise,
+  hasCause,
+  PHRASES,
+} from "../consensus/ledger/causes.ts";
 import { FAILING_FROM, LEAVING_FROM } from "../consensus/ledger/levels.ts";
 import { needsGuard } from "../consensus/ledger/query.ts";
 import type { Handoff } from "../consensus/ledger/types.ts";
@@ -134,7 +141,7 @@ export function releaseStopped(context: ReportContext, localGroups: readonly Loc
 
 /** The handoff is sent once (S2). If it is lost, the successor waits for the Release. */
 function sendHandoff({ of: { heir } }: LeaseView, release: Handoff["release"]): HolderAction[] {
-  if (heir === null || heir.lost || release.cause === "not-clear") return [];
+  if (heir === null || heir.lost || endsPromise(release)) return [];
   const { session, token } = heir;
   return [{ type: "let-go", to: session.node, word: { release, successor: session, token } }];
 }
@@ -176,10 +183,10 @@ function releaseOf(
   if (local.release?.token === lease.token) return [local.release];
   const leave = lease.of.state === "orphaned" ? SESSION_ENDED : leaving(basis, group, local, lease);
   if (leave === null || !isClear(holder, local)) return null;
-  const endsPromise = barsSuccessor(holder, lease);
+  const isBarred = barsSuccessor(holder, lease);
   // An earlier daemon may have sent the handoff, so only this one can end the Promise (S4).
   const mayEndPromise = session.incarnation === basis.session?.incarnation;
-  if (!isOnRecord(holder, group) || (endsPromise && !mayEndPromise)) return null;
+  if (!isOnRecord(holder, group) || (isBarred && !mayEndPromise)) return null;
   // The planner must first learn that the interface is down, or it would place the group here again.
   if (leave.card !== null && isKnownUp(basis, leave.card)) return null;
   const left = leftHere(holder, group);
@@ -197,7 +204,7 @@ function releaseOf(
     token: lease.token,
     failed: leave.failed,
     evidence: `${evidence}; ${leave.why}`,
-    ...causeOfRelease(basis.view, endsPromise ? "not-clear" : isActive ? "found-active" : leave.cause),
+    ...causeOfRelease(basis.view, isBarred ? "not-clear" : isActive ? "found-active" : leave.cause),
   };
   const record = openRecord(basis.view, basis.session);
   const regranted = basis.draining && holder.drainTokens?.get(group) !== lease.token;

@@ -53,6 +53,8 @@ export interface ResourceSpec extends Resource {
   readonly reliesOnGuard?: boolean;
   readonly isGuarded?: true;
   readonly mayNotQueue?: true;
+  /** It has hard proofs, and no word of the operator that its stop ends what it has systemd start (G14). */
+  readonly mayNotOrder?: true;
   /** The disk that the round before this start has looked for; null if none was found. Absent without a round (X10). */
   readonly clearedDisk?: DiskIdentity | null;
   readonly startTimeout: Millis;

@@ -1,5 +1,7 @@
 /** What the holder and the runner of resources say to each other. Pure. */
+
 import { isProbed } from "../consensus/ledger/activemembers.ts";
+import { mayNotOrder } from "../consensus/ledger/allowances.ts";
 import { type Cause, PHRASES } from "../consensus/ledger/causes.ts";
 import { footprintOf, isStockAgent } from "../consensus/ledger/footprints.ts";
 import { shapeOf } from "../consensus/ledger/resources.ts";
@@ -52,6 +54,7 @@ export function resourceSpecOf(group: GroupSpec, member: ResourceMember, positio
     position,
     onlyProcesses,
     reliesOnGuard: group.accepts.includes("guard"),
+    ...(mayNotOrder(group, member.name) && { mayNotOrder: true }),
   };
 }
 

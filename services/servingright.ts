@@ -167,6 +167,18 @@ export function leaving(
   local: LocalGroup,
   lease: LeaseView,
 ): Leaving | null {
+  const reason = firstReason(basis, name, local, lease);
+  // A move or a shutdown must not hide a refusal, which keeps the group from every node (G14).
+  const given = reason === null || isInherited(basis, lease) ? null : givenUp(basis, local, lease);
+  return given?.cause === "unguarded" ? given : reason;
+}
+
+function firstReason(
+  basis: ServingBasis,
+  name: GroupName,
+  local: LocalGroup,
+  lease: LeaseView,
+): Leaving | null {
   const must = mustLeave(basis);
   if (must !== null) return must;
   // A lease with a Promise is never adopted, even under maintenance (S5).
@@ -188,6 +200,11 @@ function causeNow(cause: Cause, { name, spec }: LocalGroup, { groups }: LedgerVi
   return sameShape(spec, groups.get(name) ?? spec) ? cause : "wrong-here";
 }
 
+const givenUp = ({ view }: ServingBasis, local: LocalGroup, lease: LeaseView): Leaving | null =>
+  local.gaveUp === null || local.token !== lease.token
+    ? null
+    : because(whyGivenUp(local.gaveUp, view.revision), true, causeNow(local.gaveUp.cause, local, view));
+
 function shouldLeave(
   basis: ServingBasis,
   name: GroupName,
@@ -202,8 +219,8 @@ function shouldLeave(
     return because(`a move to ${lease.moveTo} was requested`);
   }
   if (view.standby !== null) return because(`${basis.self} is on standby by ${view.standby}`);
-  if (local.gaveUp !== null && local.token === lease.token)
-    return because(whyGivenUp(local.gaveUp, view.revision), true, causeNow(local.gaveUp.cause, local, view));
+  const given = givenUp(basis, local, lease);
+  if (given !== null) return given;
   if (local.token === lease.token && isTurnedDown(basis, local))
     return because("a node has not found its resources stopped");
   const spec = view.groups.get(name);

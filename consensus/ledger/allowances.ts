@@ -3,6 +3,8 @@ import type { GroupSpec } from "./spec.ts";
 
 /** Stands for all containers and virtual machines of a member. */
 export const GUESTS = "guests";
+/** Stands for all that a script with hard proofs has systemd start. */
+export const ORDERS = "units";
 /** The group has written `proofs: any`. */
 export const ANYTHING = "anything";
 
@@ -18,6 +20,11 @@ export const allowedTo = (group: Pick<GroupSpec, "allowed"> | undefined, member:
 /** The member may have no guest whose end is unproven. */
 export const mustProveGuests = (group: GroupSpec, member: string): boolean =>
   group.guarded?.includes(member) === true && !allowedTo(group, member).includes(GUESTS);
+
+export const mayNotOrder = (group: GroupSpec, member: string): boolean =>
+  group.guarded?.includes(member) === true &&
+  !group.accepts.includes("guard") &&
+  !allowedTo(group, member).includes(ORDERS);
 
 /** The clients of atd. */
 const QUEUERS = ["at", "batch"];

@@ -28,6 +28,10 @@ export type Cause =
   /** Another machine answers for an address of the group (G10). */
   | "address-conflict";
 
+/** With such a Release, the holder has sent no handoff, so the planned successor has not served (S4). */
+export const endsPromise = ({ cause }: { readonly cause?: Cause }): boolean =>
+  cause === "not-clear" || cause === "unguarded";
+
 /** From this level on, Unfit, Release and Report carry a cause. */
 export const CAUSES_FROM = 4;
 

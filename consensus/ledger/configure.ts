@@ -2,6 +2,7 @@
 
 import type { NodeId } from "../core/types.ts";
 import { activeFault, forgetActive } from "./activemembers.ts";
+import { allowedTo, ORDERS } from "./allowances.ts";
 import { CAUSES_FROM } from "./causes.ts";
 import { mountsDisk, movedDisk, withDroppedDisks } from "./disks.ts";
 import { documentFault, factsOf } from "./document.ts";
@@ -163,11 +164,12 @@ function reconcile(
   return events;
 }
 
-/** What a refusal rests on: the services that the group runs, and whether it relies on their guards (G14). */
+/** What a refusal rests on: the group's services, whether it relies on their guards, and what they may order (G14). */
 function servicesOf(spec: GroupSpec | null): string {
   const services = spec?.members.flatMap((member) => {
     if (member.type === "address") return [];
-    if (member.type === "resource") return shapeOf(member);
+    if (member.type === "resource")
+      return `${shapeOf(member)} ${allowedTo(spec, member.name).includes(ORDERS)}`;
     if (member.type === "unit") return member.unit;
     return JSON.stringify([member.command, Object.entries(member.environment).sort()]);
   });

@@ -2,7 +2,7 @@
 
 import { forgetActive, recordStart } from "./activemembers.ts";
 import { exclusiveTo } from "./addressoptions.ts";
-import { hasCause } from "./causes.ts";
+import { endsPromise, hasCause } from "./causes.ts";
 import { disksOf } from "./disks.ts";
 import { forgetTimings } from "./forget.ts";
 import { afterHolder } from "./promises.ts";
@@ -158,8 +158,7 @@ export function release(ledger: Ledger, at: EntryPosition, command: CommandOf<"r
   const failures = failed ? new Map(lease.failures).set(session.node, token) : lease.failures;
   if (proof.kind === "released" && hasCause(proof, "found-active")) recordStart(ledger, lease.group, session);
   const refusal = command.cause === "unguarded" && { refusedOn: [...(lease.refusedOn ?? []), session.node] };
-  // The holder has sent no handoff, so the planned successor has not served (S4).
-  const heir = command.cause === "not-clear" ? null : lease.heir;
+  const heir = endsPromise(command) ? null : lease.heir;
   const succession = afterHolder(ledger, { ...lease, failures, heir, ...refusal }, proof);
   if (heir !== lease.heir) forgetTimings(ledger);
   return [

@@ -2,7 +2,7 @@
 
 import type { NodeId } from "../../consensus/core/types.ts";
 import { activeFault } from "../../consensus/ledger/activemembers.ts";
-import { allowedTo, GUESTS } from "../../consensus/ledger/allowances.ts";
+import { allowedTo, GUESTS, ORDERS } from "../../consensus/ledger/allowances.ts";
 import { weakenedBy } from "../../consensus/ledger/outlets.ts";
 import { groupSpecOf } from "../../consensus/ledger/query.ts";
 import type { ClusterDocument, Ledger } from "../../consensus/ledger/types.ts";
@@ -83,8 +83,11 @@ export const describeExcused = (ledger: Ledger, forced: ClusterDocument): string
       );
   });
 
-const describeWord = (work: string, member: string): string =>
-  work === GUESTS
+function describeWord(work: string, member: string): string {
+  if (work === ORDERS)
+    return `--force is also your word that the stop of ${member} ends all that it has systemd start`;
+  return work === GUESTS
     ? `--force is also your word that any container or virtual machine of ${member} keeps a disk of the group ` +
-      "busy, and that neither a job of at nor its check leaves other work"
+        "busy, and that neither a job of at nor its check leaves other work"
     : `--force is also your word that ${member} may have ${work} without a lease`;
+}

@@ -11,7 +11,13 @@ import { knownTies, tieAgainst } from "../../consensus/ledger/ties.ts";
 import { type GroupName, groupName, type Lease, type Ledger } from "../../consensus/ledger/types.ts";
 import { describeFailure, describeFailureHistory } from "../../services/placement/failures.ts";
 import { failedOn } from "../../services/placement/place.ts";
-import { describeHoldBack, isWrongEverywhere, whyHeldBack } from "../../services/placement/verdicts.ts";
+import {
+  describeHoldBack,
+  isRefusedOn,
+  isWrongEverywhere,
+  whyHeldBack,
+  whyHeldByRefusal,
+} from "../../services/placement/verdicts.ts";
 import { wholeGroupOf, whyNotAlone } from "./includedgroups.ts";
 import { list } from "./names.ts";
 import {
@@ -186,6 +192,8 @@ function start(group: GroupName, by: string, why: WhyNowhere, { leases }: Ledger
       if (lease === undefined) return undone(`${group} is not a group of the cluster any more`);
       const refuser = isWrongEverywhere(ledger, lease) ? failedOn(lease) : null;
       if (refuser !== null) return undone(`${group} failed on ${refuser}${describeFailure(lease, refuser)}`);
+      const refusal = whyHeldByRefusal(lease);
+      if (refusal !== null) return undone(`${group} is down: ${refusal}`);
       if (ledger.stopped.has(group)) return undone(`${group} was stopped again meanwhile`);
       if (lease.state !== "held") {
         const reason = why(group);
@@ -242,7 +250,9 @@ export function move(
   const to = nodeId(request.to);
   const before = proposer.ledger().leases.get(group);
   const wouldStop = before?.state === "held" && before.holder?.node !== to;
-  const obstacle = wouldStop ? whyHeldBack(proposer.ledger(), group) : null;
+  // A move to the node that has refused the group ends that refusal.
+  const refusal = before === undefined || isRefusedOn(before, to) ? null : whyHeldByRefusal(before);
+  const obstacle = wouldStop ? whyHeldBack(proposer.ledger(), group) : refusal;
   if (obstacle !== null) {
     const text = `${group} is not moved, because it could start nowhere: ${obstacle}; see \`leasehold status\``;
     report({ requestId, ...undone(text) });
@@ -281,6 +291,8 @@ export function move(
         );
       }
       if (lease.state === "vacant") {
+        const refusal = whyHeldByRefusal(lease);
+        if (refusal !== null) return undone(`${group} is down: ${refusal}`);
         const why = whyHeldBack(ledger, group);
         const waits = why === null ? "" : `; it waits, because ${why}`;
         return step("released", `${group} was stopped and released${waits}`);

@@ -4,9 +4,10 @@
  */
 
 import type { ApplyVerdict } from "../../configuration/apply.ts";
-import { ANYTHING, allowanceOf, allowedTo, GUESTS } from "../../consensus/ledger/allowances.ts";
+import { ANYTHING, allowanceOf, allowedTo, GUESTS, ORDERS } from "../../consensus/ledger/allowances.ts";
 import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
 import { unleasedCallsOfCheck } from "../../services/agents/checks/unleased.ts";
+import { isJudgedScript, ordersIn } from "../../services/agents/delegation/orders.ts";
 import { shellStepsIn } from "../../services/agents/delegation/texts.ts";
 import {
   calledTasks,
@@ -40,11 +41,16 @@ async function ofUnit({ proofs }: GroupSpec, unit: string, state: UnitState): Pr
   return [...left, ...jobs, ...(state.unleasedCalls ?? (await unleasedCallsOf(state)))];
 }
 
+/** Without hard proofs, a script's start is tried out. */
+async function ordersOf(group: GroupSpec, member: MemberSpec): Promise<Unleased[]> {
+  if (member.type !== "resource" || reliesOnGuard(group)) return [];
+  return ordersIn(member, await startCallsOf(member, undefined).catch(() => []));
+}
+
 async function ofProgram(member: MemberSpec): Promise<Unleased[]> {
   if (member.type !== "command" && member.type !== "resource") return [];
   const calls = await startCallsOf(member, undefined).catch(() => []);
   const found = [...(await calledTasks(calls)), ...untaggedLogins(calls)];
-  // A resource's start is tried out.
   if (member.type === "resource") return [...found, ...queuedJobs(calls)];
   return [
     ...found,
@@ -67,6 +73,7 @@ export async function unleasedWorkOf(
   allowed: readonly string[] = allowedTo(group, member.name),
 ): Promise<Unleased[]> {
   const found = await ofProgram(member);
+  if (!allowed.includes(ORDERS)) found.push(...(await ordersOf(group, member)));
   const check = checkCommandOf(member);
   if (check !== null)
     found.push(
@@ -87,8 +94,17 @@ export interface Forced {
   /** Of each node. */
   readonly states: readonly UnitStates[];
   readonly withGuests?: readonly MemberSpec[];
+  /** The groups that are down after a failure. Only a start shows a call that no text has. */
+  readonly failing?: readonly string[] | undefined;
   /** Of a rollback. */
   readonly restored?: ClusterDocument | undefined;
+}
+
+/** Whether `--force` is the word for all that the member has systemd start. */
+async function forcesOrders(group: GroupSpec, member: MemberSpec, forced: Forced): Promise<boolean> {
+  if (member.type !== "resource" || !isJudgedScript(member)) return false;
+  const isUnseen = forced.failing?.includes(group.name) || forced.withGuests?.includes(member);
+  return isUnseen || (await ordersOf(group, member)).length > 0;
 }
 
 const byName = (document: ClusterDocument | null | undefined) =>
@@ -108,13 +124,16 @@ export async function withAllowedWork(
     for (const member of group.members) {
       const kept = allowedBefore(was, member);
       const all = new Set([...kept, ...allowedBefore(restored.get(group.name), member)]);
-      for (const { name } of forced === null ? [] : await unleasedWorkOf(group, member, forced.states))
+      if (forced !== null && (await forcesOrders(group, member, forced))) all.add(ORDERS);
+      for (const { name } of forced === null
+        ? []
+        : await unleasedWorkOf(group, member, forced.states, [...all]))
         all.add(name);
       if (forced?.withGuests?.includes(member)) all.add(GUESTS);
       // Only the file itself gives that.
       all.delete(ANYTHING);
-      // A takeover by the guard does not wait for a busy disk.
-      if (reliesOnGuard(group)) all.delete(GUESTS);
+      // A takeover by the guard waits neither for a busy disk nor for a stop.
+      for (const work of reliesOnGuard(group) ? [GUESTS, ORDERS] : []) all.delete(work);
       for (const work of all) allowed.push(allowanceOf(work, member.name));
     }
     groups.push(allowed.length === 0 ? group : { ...group, allowed });

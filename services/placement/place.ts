@@ -27,7 +27,7 @@ import {
 import { describeFailure } from "./failures.ts";
 import { betterThan, isPreferred, rankOf } from "./preference.ts";
 import { affinityOf } from "./replicas.ts";
-import { isRefusedOn, isWrongEverywhere, probeObjection } from "./verdicts.ts";
+import { isRefusedOn, isWrongEverywhere, probeObjection, whyHeldByRefusal } from "./verdicts.ts";
 
 /** `reason` is recorded in the ledger with the Grant. */
 export type Placement =
@@ -81,12 +81,12 @@ export function fitnessOf(
 ): Fitness {
   const fitness = sessionFitness(ledger, spec, node, alive);
   if (!fitness.ok) return fitness;
+  const untilRetry = `until \`leasehold retry ${spec.name}\``;
+  if (isRefusedOn(lease, node))
+    return { ok: false, why: `refuses it ${untilRetry}${describeFailure(lease, node)}`, failed: false };
+  if (whyHeldByRefusal(lease) !== null) return { ok: false, why: `must wait ${untilRetry}`, failed: false };
   const token = lease.failures.get(node);
   if (token === undefined) return fitness;
-  if (isRefusedOn(lease, node)) {
-    const why = `refuses it until \`leasehold retry ${spec.name}\`${describeFailure(lease, node)}`;
-    return { ok: false, why, failed: false };
-  }
   return {
     ok: false,
     why: `failed to run it with token ${token}${describeFailure(lease, node)}`,
@@ -164,6 +164,8 @@ export function place(ledger: Ledger, group: GroupName, context: PlaceContext): 
       to: null,
       reason: `its agent refuses the parameters; correct them, or: leasehold start ${group}`,
     };
+  const refusal = whyHeldByRefusal(lease);
+  if (refusal !== null) return { to: null, reason: refusal };
   const { candidates, unfit } = candidatesFor(ledger, spec, lease, context);
   const best = candidates[0];
   if (best === undefined) {

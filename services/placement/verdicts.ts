@@ -26,6 +26,7 @@ import type {
   SessionId,
   SessionRecord,
 } from "../../consensus/ledger/types.ts";
+import { describeFailure } from "./failures.ts";
 
 /** Lasts until the next revision, `leasehold start` or `leasehold move`. */
 export function isWrongEverywhere({ revision }: Ledger, { state, stopped, failures, move }: Lease): boolean {
@@ -36,6 +37,18 @@ export function isWrongEverywhere({ revision }: Ledger, { state, stopped, failur
 /** Each start there would run work outside its guard, so only an operator may ask for one (G14). */
 export const isRefusedOn = ({ refusedOn }: Lease, node: NodeId): boolean =>
   refusedOn?.includes(node) === true;
+
+/** Why no node may follow the last holder; or null. Nothing proves the end of all of a refused member's work (G14). */
+export function whyHeldByRefusal(lease: Lease): string | null {
+  const { group, state, stopped } = lease;
+  if (state !== "vacant" || stopped?.kind !== "released" || stopped.cause !== "unguarded") return null;
+  const { node } = stopped.session;
+  if (!isRefusedOn(lease, node)) return null;
+  return (
+    `${node} has refused it${describeFailure(lease, node)}. Make sure that none of that work is left on ${node}; ` +
+    `then correct the member, and run: leasehold retry ${group}`
+  );
+}
 
 /** Why a live node has not found the group's resources stopped (X9). It counts no longer than its session. */
 function doubtOf({ name, proofs }: GroupSpec, record: SessionRecord | null): string | undefined {
@@ -78,6 +91,9 @@ function reportAgainst(ledger: Ledger, spec: GroupSpec, node: NodeId): string | 
 /** The report, in its node's words, that keeps a vacant group from every node; or null. */
 export function describeHoldBack(ledger: Ledger, name: GroupName): string | null {
   const spec = groupSpecOf(ledger, name);
+  const lease = ledger.leases.get(name);
+  const refusal = lease && whyHeldByRefusal(lease);
+  if (refusal) return refusal;
   const tie = knownTies(ledger).find(({ groups }) => groups.includes(name));
   if (tie !== undefined) return tie.text;
   if (spec?.proofs !== "hard") return null;

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { setTimeout as wait } from "node:timers/promises";
 import { parseYaml } from "../../configuration/yaml.ts";
+import { mayNotOrder } from "../../consensus/ledger/allowances.ts";
 import { levelNeeded } from "../../consensus/ledger/levels.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import { commandsWithGuests, commandsWithUnits, unleasedWorkIn } from "../../daemon/machine/unguarded.ts";
@@ -196,4 +197,24 @@ test("G14: a restart policy is refused also as an edit of an agent's parameters"
   const isTakenAfter = async (before: ClusterDocument) =>
     (await withOutlivingChecks(verdictOf(yaml), parseYaml("c.yaml", yaml), before)).ok;
   assert.deepEqual([await isTakenAfter(current), await isTakenAfter(documentOf(yaml))], [false, true]);
+});
+
+test("G14: --force allows a script's hidden orders only in a failing group, and only with hard proofs", async () => {
+  async function isJudged(proofs: string, failing: readonly string[] | null): Promise<boolean> {
+    const listed = applied("{lsb: app}", proofs, null);
+    const verdict = await withAllowedWork(listed, null, failing && { states: [], failing });
+    assert.ok(verdict.ok);
+    return mayNotOrder(verdict.document.groups[0]!, "app");
+  }
+  const { name } = applied("{lsb: app}", "", null).document.groups[0]!;
+  assert.deepEqual(
+    [
+      await isJudged("proofs: hard", null),
+      await isJudged("proofs: hard", []),
+      await isJudged("proofs: hard", [name]),
+    ],
+    [true, true, false],
+  );
+  const soft = await withAllowedWork(applied("{lsb: app}", "", null), null, { states: [], failing: [name] });
+  assert.equal(soft.ok && soft.document.groups[0]!.allowed, undefined);
 });

@@ -156,3 +156,15 @@ test("G14: a refusal does not stand if the member has changed before the release
   world.pass(10 * TTL);
   assert.deepEqual([world.lease().failures.has(SELF), world.lease().refusedOn], [true, undefined]);
 });
+
+test("G14: a move during a refused member's stop neither hides the refusal nor hands the group on", () => {
+  const world = serving(4, withServer());
+  const successor = world.other();
+  world.ending = ({ type }) => ({ ok: !/^(stop|kill)-service/.test(type), detail: "" });
+  world.feed({ type: "service-exited", group, member: "server", why: "", cause: "unguarded" });
+  world.commit({ type: "promise", group, successor, fromToken: world.lease().token, reason: "" });
+  world.pass(TTL);
+  world.ending = () => ({ ok: true, detail: "" });
+  world.pass(10 * TTL);
+  assert.deepEqual([world.lease().state, world.lease().refusedOn, world.handoffs], ["vacant", [SELF], []]);
+});

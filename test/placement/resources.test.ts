@@ -440,7 +440,7 @@ test("X3: a working group is not stopped for a move while a third node holds it 
   assert.equal(proposals, 1);
 });
 
-test("G14: a refusal stands until an operator forgives it or the group's members change", async () => {
+test("G14: a refusal holds the group until an operator forgives it or its members change", async () => {
   const running = (program: string) => one(groupWith(`{name: app, command: [${program}]}`));
   const world = heldWorld(running("old"));
   world.done({ type: "raise-level", to: 4, by: "" });
@@ -457,18 +457,25 @@ test("G14: a refusal stands until an operator forgives it or the group's members
     for (const { id } of [...sessions.values()])
       world.done({ type: "ready", session: id, revision, guard: true, reason: "" });
   }
-  for (let node = 0; node < 3; node++) refuse();
+  refuse();
   assert.equal(stateAfterDays(), "vacant");
   assert.match(
     place(world.ledger, web, { alive: () => true }).reason,
-    /beta refuses it until `leasehold retry web`/,
+    /alpha has refused it.* left on alpha; .*leasehold retry web/,
   );
   const restored = await decodeLedger(Readable.from(encodeLedger(world.ledger)));
   assert.deepEqual(restored.leases.get(web), world.lease());
-  world.done({ type: "forgive", group: web, node: beta });
-  assert.deepEqual([stateAfterDays(), leader.holder], ["held", beta]);
-  leader.act(world.releaseCommand(session("beta"), web, true));
-  assert.equal(stateAfterDays(), "held", "another failure there is forgiven");
+  world.done({ type: "forgive", group: web, node: alpha });
+  assert.equal(stateAfterDays(), "held");
+  leader.act(world.releaseCommand(world.lease().holder!, web, true));
+  assert.equal(stateAfterDays(), "held", "another failure is forgiven");
+  world.done({ type: "move", group: web, to: leader.holder === beta ? alpha : beta, requestId: "away" });
+  leader.act();
+  assert.notEqual(world.lease().heir, null);
+  refuse();
+  assert.equal(stateAfterDays(), "vacant", "the planned successor does not follow");
+  world.done({ type: "forgive", group: web, node: world.lease().refusedOn![0]! });
+  assert.equal(stateAfterDays(), "held");
   refuse();
   apply("old");
   assert.equal(stateAfterDays(), "vacant");

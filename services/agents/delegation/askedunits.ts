@@ -63,6 +63,20 @@ function optionsOfRun([, ...words]: readonly string[]): string[] {
 export const waitsForItsUnit = (call: readonly string[]): boolean =>
   optionsOfRun(call).some((each) => WAITS.test(each));
 
+/** Podman has systemd run a container's health checks and name server. `systemctl.sh` lets them pass too. */
+export const OF_PODMAN = / healthcheck run |\/aardvark-dns /;
+
+/**
+ * Whether this call makes a unit that its caller's guard does not reach. A scope keeps its tag, and the bridge only
+ * carries a call with `--machine`. Pure.
+ */
+export const makesLastingUnit = (call: readonly string[], mayWait: boolean): boolean =>
+  makesUnit(call) &&
+  !optionsOfRun(call).some((each) => /^(--(scope|help|version)|-h)$/.test(each)) &&
+  !(mayWait && waitsForItsUnit(call)) &&
+  !OF_PODMAN.test(call.join(" ")) &&
+  !call.some((word) => basename(word) === "systemd-stdio-bridge");
+
 /** Neither a variable nor a template, which would make systemd refuse the whole question. */
 const SPELT_OUT = /^[\w:.\\-]+(@[\w:\\-][\w:.\\-]*)?$/;
 

@@ -19,7 +19,7 @@ import { tagOf } from "../tags.ts";
 import { comesBack, containerStepsAmong, GUEST_PROGRAMS, RESTART_POLICY } from "../unguarded.ts";
 import { monotonicNow, type UnitState } from "../unit.ts";
 import { Aftermath, type Order } from "./aftermath.ts";
-import { isOrder, namesToStart, unitsStartedBy, waitsForItsUnit } from "./askedunits.ts";
+import { isOrder, namesToStart, OF_PODMAN, unitsStartedBy, waitsForItsUnit } from "./askedunits.ts";
 import {
   type BegunUnit,
   connectionsOf,
@@ -51,9 +51,6 @@ const STOP_MS: Millis = 30_000;
 const UNFORESEEN = "unforeseen";
 const BY_TIME =
   ". Only its time ties that unit to the member; if another program has started it, run leasehold retry";
-
-/** Podman has systemd run a container's health checks and name server. `systemctl.sh` lets them pass too. */
-const OF_PODMAN = / healthcheck run |\/aardvark-dns /;
 
 const ownPath = (): string => process.env.PATH ?? "/usr/bin:/bin";
 

@@ -62,14 +62,15 @@ async function linksFor(
   return links.filter((link) => has(unitOf(link)) || isBare(unitOf(link)));
 }
 
-async function linksSince(since: number, top: string): Promise<string[]> {
+/** With `areOlder`, all the others. */
+async function linksSince(since: number, top: string, { areOlder = false } = {}): Promise<string[]> {
   const folders = (await pathsIn([top])).filter((path) => OF_LINKS.test(path));
   const all = await pathsIn([...folders, ...RUNLEVELS]);
   const made = await Promise.all(all.map((link) => lstat(link).catch(() => null)));
   // A clock that is behind, as after a boot, dates older links in the future.
-  const isNew = (madeAt = 0): boolean => madeAt >= since && madeAt <= Date.now() + TICK_MS;
+  const isNew = (madeAt: number): boolean => madeAt >= since && madeAt <= Date.now() + TICK_MS;
   // A chown renews the ctime, and a copy may keep the mtime.
-  return all.filter((_, i) => isNew(made[i]?.birthtimeMs || made[i]?.ctimeMs));
+  return all.filter((_, i) => made[i] && isNew(made[i].birthtimeMs || made[i].ctimeMs) !== areOlder);
 }
 
 /** The links by which the boot starts these units, if they were made since that wall time. */
@@ -136,6 +137,9 @@ const wallTimeOf = (time: Millis): number => Date.now() - monotonicNow() + time;
 /** Those with a link that is newer than `from`, by systemd's clock. */
 export const unitsEnabledSince = async (from: Millis): Promise<string[]> =>
   (await linksSince(wallTimeOf(from), UNITS)).map(unitOf);
+
+export const unitsEnabledBefore = async (from: Millis): Promise<string[]> =>
+  (await linksSince(wallTimeOf(from), UNITS, { areOlder: true })).map(unitOf);
 
 /** Takes such links of these units away, and returns the units that the boot would have started. */
 export async function disableSince(units: readonly string[], from: Millis): Promise<string[]> {

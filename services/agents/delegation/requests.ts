@@ -4,7 +4,7 @@
  */
 
 import { existsSync } from "node:fs";
-import { setTimeout as wait } from "node:timers/promises";
+import { setImmediate as nextTurn, setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { isPopulated } from "../cgroup.ts";
@@ -121,7 +121,11 @@ async function newUnitsOf(
   };
 }
 
-type Request = Pick<Call, "words" | "ids" | "begunAt"> & { readonly pid?: number | undefined };
+export interface Request extends Pick<Call, "words" | "ids" | "begunAt"> {
+  readonly pid?: number | undefined;
+  /** A unit has made the call, and not the resource itself. */
+  readonly isOfUnit?: boolean | undefined;
+}
 
 const isRequest = (words: readonly string[]): boolean =>
   isOrder(words) || launcherAskedBy(words.join(" ")) !== undefined || guestServerAskedBy(words) !== null;
@@ -168,6 +172,8 @@ export interface Requester extends Pick<Trial, "name" | "cgroup" | "runtimeDirec
   readonly ofOthers: readonly string[];
   /** Gets each request, with the units that it starts. One may come after the start has ended. */
   seen(found: Seen): void;
+  /** Gets each call of its own, and again at each look. Throws if systemd does not answer. */
+  judge(call: Request): Promise<void>;
   /** Gets each change. */
   open(requests: OpenRequests): void;
 }
@@ -201,6 +207,8 @@ export interface RequestWatch {
   noted(units: readonly string[]): void;
   /** Takes the units which the member's text starts, because the watcher may miss a call. */
   spelt(units: readonly string[]): void;
+  /** Resolves once each call so far has had its first look. */
+  judged(): Promise<void>;
 }
 
 export function watchRequests(
@@ -229,10 +237,15 @@ export function watchRequests(
     warn,
   });
   const open = new Set<Request>();
-  const called = (call: Call): void => {
+  const called = (call: Request): void => {
     if (isRequest(call.words)) heard(call);
   };
-  const ordered = new OrderedUnits({ runtimeDirectory, youth: ofUnits, heard: called, warn }, over);
+  const ordered = new OrderedUnits(
+    { runtimeDirectory, youth: ofUnits, heard: (call) => called({ ...call, isOfUnit: true }), warn },
+    over,
+  );
+  let judging = Promise.resolve();
+  const judge = async (call: Request): Promise<void> => (call.isOfUnit ? undefined : caller.judge(call));
   const notes = unnoted.get(name) ?? new Set();
   unnoted.set(name, notes);
 
@@ -244,6 +257,7 @@ export function watchRequests(
       await wait(pause);
       // A slow login may keep the client from giving its order.
       const isCalling = existsSync(`/proc/${call.pid}`);
+      await judge(call);
       const { hasArrived, isOpen, ...found } = await lookAt(call, aftermath, before, since);
       seen(found);
       if (aftermath.strangers.length > 0) tell();
@@ -254,9 +268,11 @@ export function watchRequests(
       goesOn = mayGrow || pause === FIRST_LOOK_MS;
     }
   }
-  function heard({ words, ids, begunAt, pid }: Request): void {
-    const call = { words, ids, begunAt, pid };
+  function heard({ words, ids, begunAt, pid, isOfUnit }: Request): void {
+    const call = { words, ids, begunAt, pid, isOfUnit };
     if (hasSystemd() && (isOrder(words) || isUsersOrder(words))) {
+      // `follow` asks again.
+      judging = Promise.allSettled([judging, judge(call)]).then(() => {});
       unwatched.add(call);
       aftermath.follow(call);
     }
@@ -298,6 +314,8 @@ export function watchRequests(
     noted(units) {
       if (units.length > 0 && !over.aborted) keepNoting(() => ordered.include({ noted: units }, beganAt));
     },
+    // The watcher's last line may be unread.
+    judged: () => nextTurn().then(() => judging),
     spelt(units) {
       if (units.length > 0 && hasSystemd()) keepNoting(() => followSpelt(units));
     },

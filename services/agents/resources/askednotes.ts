@@ -1,19 +1,30 @@
 /** Keeps in a resource's record what it has asked of systemd while it had hard proofs (G14). */
 import { join } from "node:path";
+import type { Millis } from "../../../consensus/core/types.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { isStorage } from "../../disknames.ts";
 import type { ResourceSpec } from "../../port.ts";
 import { unitsStartedBy } from "../delegation/askedunits.ts";
 import type { Asked } from "../delegation/leftunits.ts";
-import { isNoting, type Requester, resumeRequests } from "../delegation/requests.ts";
+import { orderBy } from "../delegation/orders.ts";
+import { isNoting, type Request, type Requester, resumeRequests } from "../delegation/requests.ts";
+import { describeLaterUnleased } from "../delegation/unleased.ts";
 import { callsOfStart } from "../delegation/wrappedunits.ts";
 import { hasSystemd } from "../systemctl.ts";
 import { tagOf } from "../tags.ts";
+import { monotonicNow } from "../unit.ts";
 import { mayWrapUnits, programOf } from "./kinds.ts";
 import type { OperationDeps } from "./operations.ts";
 import type { ResourceRecord, ResourceRecords } from "./records.ts";
 
-type Deps = OperationDeps & { readonly records: ResourceRecords };
+export interface NoteDeps extends OperationDeps {
+  readonly records: ResourceRecords;
+  /** Its record has got a `refusal`. */
+  readonly onRefusal: (name: string) => void;
+}
+
+/** A monitor may make a link to the boot this long before it starts that unit. */
+const LINK_MS: Millis = 10_000;
 
 type Noted = Pick<ResourceRecord, "askedUnits" | "guessedUnits" | "pulledTasks">;
 
@@ -51,8 +62,22 @@ export function unitsOnlyOf(records: ResourceRecords, name: string): Asked {
   return { units: askedUnits.filter(isOwn), tasks: pulledTasks.filter(isOwn) };
 }
 
+/** Notes why the resource is refused, if that call needs the operator's word. */
+async function judge(deps: NoteDeps, name: string, call: Request, isOfMonitor: boolean): Promise<void> {
+  const { spec, refusal, openRequests } = deps.records.get(name) ?? {};
+  if (!spec?.mayNotOrder || refusal !== undefined) return;
+  const linkedAt = isOfMonitor ? call.begunAt - LINK_MS : (openRequests?.beganAt ?? call.begunAt);
+  const order = await orderBy(spec, call.words, {
+    since: monotonicNow() - bootNow() + linkedAt,
+    isOfMonitor,
+  });
+  if (order === undefined) return;
+  amend(deps.records, name, (record) => ({ refusal: record.refusal ?? describeLaterUnleased(order) }));
+  deps.onRefusal(name);
+}
+
 /** For the calls of its start, and of the daemons that this leaves. */
-export function requesterOf(deps: Deps, spec: ResourceSpec): Requester {
+export function requesterOf(deps: NoteDeps, spec: ResourceSpec): Requester {
   const { records, runtimeDirectory } = deps;
   const { name } = spec;
   return {
@@ -68,12 +93,13 @@ export function requesterOf(deps: Deps, spec: ResourceSpec): Requester {
       const more = isStorage(spec) ? {} : { askedUnits, guessedUnits, pulledTasks };
       amend(records, name, (record) => ({ mayHaveUnit: true, ...together(record, more) }));
     },
+    judge: (call) => judge(deps, name, call, false),
     open: (openRequests) => amend(records, name, () => ({ openRequests })),
   };
 }
 
 /** For the calls of its monitors, which run in that cgroup. */
-export function requesterOfMonitors(deps: Deps, spec: ResourceSpec, cgroup: string): Requester {
+export function requesterOfMonitors(deps: NoteDeps, spec: ResourceSpec, cgroup: string): Requester {
   const requester = requesterOf(deps, spec);
   return {
     ...requester,
@@ -83,6 +109,7 @@ export function requesterOfMonitors(deps: Deps, spec: ResourceSpec, cgroup: stri
     seen(found) {
       if (found.units.length > 0) requester.seen(found);
     },
+    judge: (call) => judge(deps, spec.name, call, true),
     open: (openOfMonitors) => amend(deps.records, spec.name, () => ({ openOfMonitors })),
   };
 }
@@ -93,7 +120,7 @@ export const callsOfScript = async (spec: ResourceSpec): Promise<string[]> =>
 
 /** After a start that has failed, or a restart of the daemon. Throws if systemd does not answer. */
 export async function resumeNotes(
-  deps: Deps,
+  deps: NoteDeps,
   name: string,
   hasStarted: boolean,
   over: AbortSignal,

@@ -12,6 +12,8 @@ export interface ResourceRecord {
   readonly phase: "starting" | "refused" | "up" | "stopping";
   /** Why a monitor has failed since the start. What works afterwards may have been started by hand, unguarded. */
   readonly failure?: string;
+  /** Why it has hard proofs and is refused all the same: it has ordered a unit without the operator's word (G14). */
+  readonly refusal?: string;
   /** A unit or process began beside its start, and hard proofs made it needless to find out whose it is (G14). */
   readonly mayHaveUnit?: boolean;
   /** The units that it was seen to start while it had hard proofs. */

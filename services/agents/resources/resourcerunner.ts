@@ -8,7 +8,7 @@ import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
 import { mountedNameOf, mountOf } from "../../disknames.ts";
 import type { ResourceSpec, ServiceRunner, ServiceSpec } from "../../port.ts";
-import { type Cause, causeOf, NotAdopted } from "../../resources.ts";
+import { type Cause, causeOf, NotAdopted, unguarded } from "../../resources.ts";
 import { isPopulated, watchEvents } from "../cgroup.ts";
 import type { Monitors } from "../delegation/command.ts";
 import { filesOf, groupOf, marksOf } from "../files.ts";
@@ -103,6 +103,10 @@ export class ResourceRunner implements ServiceRunner {
         ),
       ),
       freeDisks: (group) => this.disks.follow(group),
+      onRefusal: (name) => {
+        const wanted = this.#wanted.get(name);
+        if (wanted?.timer !== undefined) this.#monitorAfter(wanted, 0);
+      },
     };
     this.isInUse = (group) =>
       this.#records.all().some(({ spec }) => groupOf(spec.name) === group) || deps.hasServices(group);
@@ -227,11 +231,12 @@ export class ResourceRunner implements ServiceRunner {
     wanted.timer = setTimeout(async () => {
       wanted.timer = undefined;
       const { failure } = this.#records.get(name) ?? {};
+      if (this.#endsAsRefused(name)) return;
       if (failure !== undefined) return this.#ended(name, failure, false);
       const health = await this.#operations.inTurn(name, () =>
         examine(this.#deps, wanted, "monitor", signal),
       );
-      if (signal.aborted) return;
+      if (signal.aborted || this.#endsAsRefused(name)) return;
       const why = works(health)
         ? whyUnguarded(this.#deps, wanted.spec, pause < wanted.spec.monitor.every)
         : health.why;
@@ -244,6 +249,12 @@ export class ResourceRunner implements ServiceRunner {
       wanted.degraded = health.state === "degraded";
       this.#monitorAfter(wanted, wanted.spec.monitor.every);
     }, pause).unref();
+  }
+
+  #endsAsRefused(name: string): boolean {
+    const { refusal } = this.#records.get(name) ?? {};
+    if (refusal !== undefined) this.#ended(name, unguarded(refusal).message, false, "unguarded");
+    return refusal !== undefined;
   }
 
   #recordFailure(name: string, failure: string): void {

@@ -7,7 +7,7 @@ import { messageOf } from "../../../errors.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { isStorage, mountedNameOf } from "../../disknames.ts";
 import type { ResourceSpec } from "../../port.ts";
-import { causeOf, isLasting, ResourceError, wrongHere } from "../../resources.ts";
+import { causeOf, isLasting, ResourceError, unguarded, wrongHere } from "../../resources.ts";
 import { unitsStartedBy } from "../delegation/askedunits.ts";
 import { bootUnitsOfStart, tryBootUnits } from "../delegation/boottrial.ts";
 import type { Monitors } from "../delegation/command.ts";
@@ -23,18 +23,24 @@ import { notedMount } from "../storage/ownmount.ts";
 import { thaw } from "../storage/preparations.ts";
 import { emptyMember, scopesOf, tagOf } from "../tags.ts";
 import { type Health, works } from "./agent.ts";
-import { callsOfScript, requesterOf, requesterOfMonitors, resumeNotes, unitsOnlyOf } from "./askednotes.ts";
+import {
+  callsOfScript,
+  type NoteDeps,
+  requesterOf,
+  requesterOfMonitors,
+  resumeNotes,
+  unitsOnlyOf,
+} from "./askednotes.ts";
 import { agentOf, mayWrapUnits, missingAgent } from "./kinds.ts";
 import { lsbProgram } from "./lsb.ts";
-import { hasLeftovers, type OperationDeps, operate } from "./operations.ts";
-import type { ResourceRecord, ResourceRecords } from "./records.ts";
+import { hasLeftovers, operate } from "./operations.ts";
+import type { ResourceRecord } from "./records.ts";
 import { Sightings } from "./sightings.ts";
 import { type Programs, programsIn, strayOf } from "./strays.ts";
 import type { UnstoppedResources } from "./unstopped.ts";
 
-export interface StepDeps extends OperationDeps {
+export interface StepDeps extends NoteDeps {
   readonly node: string;
-  readonly records: ResourceRecords;
   readonly mountPoints: MountPoints;
   readonly unstopped: UnstoppedResources;
   /** Resolves once no keeper has the disks of a group that has a record (X11). */
@@ -136,6 +142,11 @@ export async function startResource(
       mayHaveUnit ||= launcher !== undefined || units.length + processes.length > 0;
     }
   };
+  const requireNoRefusal = async (): Promise<void> => {
+    await requests?.judged();
+    const { refusal } = deps.records.get(name) ?? {};
+    if (refusal !== undefined) throw unguarded(refusal);
+  };
   try {
     if (mayWrapUnits(spec)) {
       await tryBootUnits(trial, await bootUnitsOfStart(trial, judgedStart));
@@ -147,6 +158,7 @@ export async function startResource(
     if (deps.records.get(name) !== undefined && isLasting(causeOf(error))) record("refused");
     // The probe that follows may fail.
     if (causeOf(error) === "found-active") new Sightings(deps.runtimeDirectory, bootId()).add(spec);
+    await requireNoRefusal();
     throw error;
   }
   const noted = deps.records.get(name);
@@ -158,6 +170,8 @@ export async function startResource(
     mayHaveUnit: mayHaveUnit || noted?.mayHaveUnit === true,
     programs: { ...earlier, ...programsIn(cgroupsOf(deps, name)) },
   });
+  // Only now, so that it gets an orderly stop.
+  await requireNoRefusal();
 }
 
 /**

@@ -32,7 +32,12 @@ ExecStop=/bin/sh -c 'sleep 0.2; echo stop >> /run/once'
 
 class Driver {
   readonly process: ChildProcess;
-  readonly exits: { readonly name: string; readonly why: string; readonly byGuard: boolean }[] = [];
+  readonly exits: {
+    readonly name: string;
+    readonly why: string;
+    readonly byGuard: boolean;
+    readonly cause?: string;
+  }[] = [];
   readonly troubles: string[] = [];
   returns = 0;
   readonly #waiting = new Map<number, (answer: { ok: boolean; value: unknown }) => void>();

@@ -29,7 +29,7 @@ function newRunner(): ReturnType<typeof createRunner> {
     onTrouble: (name, text) => say({ type: "trouble", name, text }),
     now: bootNow,
   });
-  runner.onExit((name, why, byGuard) => say({ type: "exit", name, why, byGuard }));
+  runner.onExit((name, why, byGuard, cause) => say({ type: "exit", name, why, byGuard, cause }));
   runner.onReturn(() => say({ type: "return" }));
   return runner;
 }
@@ -160,7 +160,8 @@ async function obey(order: Order): Promise<unknown> {
     case "enabled-fault":
       return enabledUnitFault(groupWith(order.member ?? "").members[0]!);
     case "task-fault": {
-      const group = groupWith(order.member ?? "");
+      const written = groupWith(order.member ?? "");
+      const group = order.hard ? { ...written, accepts: [] } : written;
       const states = order.unit === undefined ? [] : [new Map([[order.unit, await unitState(order.unit)]])];
       return (await unleasedWorkOf(group, group.members[0]!, states)).map(describeUnleased)[0] ?? null;
     }

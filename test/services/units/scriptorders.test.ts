@@ -1,0 +1,103 @@
+/** A script with hard proofs orders a unit only by the operator's word (G14). */
+import assert from "node:assert/strict";
+import { afterEach, test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { machine, newDriver, property, startUserManager, until } from "./machine.ts";
+import { CALLS, MARKING, SYSTEMCTL, script } from "./members.ts";
+
+const ORDERS_DEMO = /it has systemd start demo\.service, .*--force on this node if its stop ends all/;
+/** A busy machine may hide one call from the watcher. */
+const thrice = (call: string): string => `for i in 1 2 3; do ${call}; sleep 0.2; done`;
+
+async function withoutWord(start: string, status: string = MARKING[2]) {
+  const { spec } = await script(`${MARKING[0]}; ${start}`, MARKING[1], status, "hard");
+  return { spec: { ...spec, mayNotOrder: true, monitor: { ...spec.monitor, every: 500 } } };
+}
+
+afterEach(() => machine.tryRun(["rm", "-f", "/run/on", "/run/now"]));
+
+for (const [what, start, reason] of [
+  ["starts a disabled unit", CALLS, ORDERS_DEMO],
+  ["starts it and then fails", `${CALLS}; exit 1`, ORDERS_DEMO],
+  ["enables it first", `${SYSTEMCTL} enable --now demo; ${CALLS}`, ORDERS_DEMO],
+  ["waits for a unit that it makes", thrice("systemd-run --wait sleep 0.3"), /"systemd-run"/],
+] as const)
+  test(`G14: a script with hard proofs is refused if it ${what}`, async () => {
+    const driver = newDriver();
+    assert.match(String((await driver.ask("start", await withoutWord(start))).value), reason);
+    assert.equal((await driver.ask("stop")).value, null);
+    assert.equal(await property("ActiveState"), "inactive");
+  });
+
+test("G14: so is one that asks a user's systemd", async (t) => {
+  const uid = await startUserManager(t);
+  if (uid === null) return;
+  const call = `setpriv --reuid=${uid} env XDG_RUNTIME_DIR=/run/user/${uid} systemctl --user start absent`;
+  const answer = await newDriver().ask("start", await withoutWord(thrice(call)));
+  assert.match(String(answer.value), /"systemctl --user"/);
+});
+
+for (const [who, start, status] of [
+  ["daemon", `(until [ -e /run/now ]; do sleep 0.1; done; ${CALLS}) >/dev/null 2>&1 &`, MARKING[2]],
+  ["monitor", ":", `[ -e /run/on ] && { [ ! -e /run/now ] || ${CALLS}; }`],
+] as const)
+  test(`G14: so is one whose ${who} starts a unit later`, async () => {
+    const driver = newDriver();
+    assert.equal((await driver.ask("start", await withoutWord(start, status))).value, null);
+    await machine.write("/run/now", "");
+    await until("the refusal", () => driver.exits.length > 0);
+    assert.match(driver.exits[0]!.why, ORDERS_DEMO);
+    assert.equal(driver.exits[0]!.cause, "unguarded");
+    assert.equal((await driver.ask("stop")).value, null);
+    assert.equal(await property("ActiveState"), "inactive");
+  });
+
+test("a script with hard proofs may restart a unit of the boot, make a scope, and wait for a check", async () => {
+  await machine.run(["systemctl", "enable", "--now", "demo"]);
+  // The times of links are coarse.
+  await sleep(100);
+  const calls = [
+    "systemctl restart demo",
+    "systemctl start absent network.target",
+    "systemd-run --scope true",
+  ];
+  const status = `systemd-run -qP true && ${MARKING[2]}`;
+  const driver = newDriver();
+  assert.equal((await driver.ask("start", await withoutWord(thrice(calls.join("; ")), status))).value, null);
+  await sleep(3000);
+  assert.deepEqual(driver.exits, []);
+});
+
+test("G14: apply asks for the word if the text of such a script shows an order", async () => {
+  const driver = newDriver();
+  async function faultOf(start: string, hard = true): Promise<unknown> {
+    await script(start, ":", ":");
+    return (await driver.ask("task-fault", { member: "{lsb: thing}", hard })).value;
+  }
+  assert.match(
+    String(await faultOf("systemctl start demo")),
+    /start demo\.service, .*add --force if its stop/,
+  );
+  assert.match(String(await faultOf("systemd-run server")), /"systemd-run".*add --force/);
+  assert.equal(await faultOf("systemctl start demo", false), null, "its start is tried out");
+  assert.equal(await faultOf("systemctl try-restart demo"), null);
+  await machine.run(["systemctl", "enable", "demo"]);
+  await sleep(100);
+  assert.equal(await faultOf("systemctl start demo"), null);
+});
+
+test("an init script may have systemd start the unit of its package, but not a site's unit of that name", async () => {
+  const unit = "[Service]\nExecStart=sleep 1000\n";
+  const driver = newDriver();
+  await machine.write("/lib/systemd/system/thing.service", unit);
+  await machine.run(["systemctl", "daemon-reload"]);
+  const order = await withoutWord(thrice(`${SYSTEMCTL} start thing`));
+  assert.equal((await driver.ask("start", order)).value, null);
+  assert.equal((await driver.ask("stop")).value, null);
+  await machine.run([
+    "sh",
+    "-c",
+    "mv /lib/systemd/system/thing.service /etc/systemd/system; systemctl daemon-reload",
+  ]);
+  assert.match(String((await driver.ask("start", order)).value), /start thing\.service/);
+});
