@@ -9,7 +9,7 @@
  */
 
 import type { Millis } from "../consensus/core/types.ts";
-import { mayNotQueue, mustProveGuests } from "../consensus/ledger/allowances.ts";
+import { mayNotOrder, mayNotQueue, mustProveGuests } from "../consensus/ledger/allowances.ts";
 import { type Cause, PHRASES } from "../consensus/ledger/causes.ts";
 import { impliesHardProofs } from "../consensus/ledger/fencepolicy.ts";
 import { addressesOf, type GroupSpec } from "../consensus/ledger/types.ts";
@@ -405,8 +405,9 @@ function serviceSpecOf(local: LocalGroup, { spec }: LocalService): ServiceSpec {
   const storage = local.spec?.members.some(impliesHardProofs) && { hasStorage: true as const };
   const proofs = local.spec?.accepts.includes("guard") === false && { isHard: true as const };
   const common = { name, startTimeout, ...storage, ...proofs, ...guarded, ...jobs };
+  const orders = local.spec && mayNotOrder(local.spec, spec.name) && { mayNotOrder: true as const };
   return spec.type === "unit"
-    ? { type: "unit", unit: spec.unit, ...common }
+    ? { type: "unit", unit: spec.unit, ...common, ...orders }
     : { type: "command", command: spec.command, environment: spec.environment, ...common };
 }
 

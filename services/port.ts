@@ -34,6 +34,7 @@ export type ServiceSpec =
       readonly isHard?: true;
       readonly isGuarded?: true;
       readonly mayNotQueue?: true;
+      readonly mayNotOrder?: true;
     }
   | ResourceSpec;
 

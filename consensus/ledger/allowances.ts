@@ -3,7 +3,7 @@ import type { GroupSpec } from "./spec.ts";
 
 /** Stands for all containers and virtual machines of a member. */
 export const GUESTS = "guests";
-/** Stands for all that a script with hard proofs has systemd start. */
+/** Stands for all that a script or a unit without a process has systemd start. */
 export const ORDERS = "units";
 /** The group has written `proofs: any`. */
 export const ANYTHING = "anything";

@@ -168,12 +168,12 @@ function reconcile(
 function servicesOf(spec: GroupSpec | null): string {
   const services = spec?.members.flatMap((member) => {
     if (member.type === "address") return [];
-    if (member.type === "resource")
-      return `${shapeOf(member)} ${allowedTo(spec, member.name).includes(ORDERS)}`;
+    if (member.type === "resource") return shapeOf(member);
     if (member.type === "unit") return member.unit;
     return JSON.stringify([member.command, Object.entries(member.environment).sort()]);
   });
-  return JSON.stringify([services, spec?.accepts.includes("guard")]);
+  const mayOrder = spec?.members.flatMap(({ name }) => (allowedTo(spec, name).includes(ORDERS) ? name : []));
+  return JSON.stringify([services, spec?.accepts.includes("guard"), mayOrder?.length]);
 }
 
 /** The last holder of a vacant group whose proof no longer counts. Only an orphan can get a better one (N10). */

@@ -7,7 +7,8 @@ import type { ApplyVerdict } from "../../configuration/apply.ts";
 import { ANYTHING, allowanceOf, allowedTo, GUESTS, ORDERS } from "../../consensus/ledger/allowances.ts";
 import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
 import { unleasedCallsOfCheck } from "../../services/agents/checks/unleased.ts";
-import { isJudgedScript, ordersIn } from "../../services/agents/delegation/orders.ts";
+import { unleasedCallsOf } from "../../services/agents/companions.ts";
+import { ordersIn } from "../../services/agents/delegation/orders.ts";
 import { shellStepsIn } from "../../services/agents/delegation/texts.ts";
 import {
   calledTasks,
@@ -16,9 +17,10 @@ import {
   queuedJobs,
   supervisedWork,
   type Unleased,
-  unleasedCallsOf,
   untaggedLogins,
 } from "../../services/agents/delegation/unleased.ts";
+import { givesOwnOrders } from "../../services/agents/resources/kinds.ts";
+import { packageUnitsOf } from "../../services/agents/resources/packageunit.ts";
 import type { UnitState } from "../../services/agents/unit.ts";
 import { checkCommandOf, pathOf, startCallsOf } from "./calls.ts";
 import { reliesOnGuard, type UnitStates, unitsOf, workOf } from "./units.ts";
@@ -41,17 +43,14 @@ async function ofUnit({ proofs }: GroupSpec, unit: string, state: UnitState): Pr
   return [...left, ...jobs, ...(state.unleasedCalls ?? (await unleasedCallsOf(state)))];
 }
 
-/** Without hard proofs, a script's start is tried out. */
-async function ordersOf(group: GroupSpec, member: MemberSpec): Promise<Unleased[]> {
-  if (member.type !== "resource" || reliesOnGuard(group)) return [];
-  return ordersIn(member, await startCallsOf(member, undefined).catch(() => []));
-}
-
 async function ofProgram(member: MemberSpec): Promise<Unleased[]> {
   if (member.type !== "command" && member.type !== "resource") return [];
   const calls = await startCallsOf(member, undefined).catch(() => []);
   const found = [...(await calledTasks(calls)), ...untaggedLogins(calls)];
-  if (member.type === "resource") return [...found, ...queuedJobs(calls)];
+  if (member.type === "resource") {
+    const orders = givesOwnOrders(member) ? await ordersIn(calls, packageUnitsOf(member)) : [];
+    return [...found, ...queuedJobs(calls), ...orders];
+  }
   return [
     ...found,
     ...handOvers(calls, "that call never runs"),
@@ -73,7 +72,6 @@ export async function unleasedWorkOf(
   allowed: readonly string[] = allowedTo(group, member.name),
 ): Promise<Unleased[]> {
   const found = await ofProgram(member);
-  if (!allowed.includes(ORDERS)) found.push(...(await ordersOf(group, member)));
   const check = checkCommandOf(member);
   if (check !== null)
     found.push(
@@ -82,8 +80,11 @@ export async function unleasedWorkOf(
   if (member.type === "unit")
     for (const state of states.flatMap((each) => each.get(member.unit) ?? []))
       found.push(...(await ofUnit(group, member.unit, state)));
-  return found.filter(
-    (work, i) => !allowed.includes(work.name) && found.findIndex(({ name }) => name === work.name) === i,
+  // Without hard proofs, a script's start is tried out.
+  const mayOrder = allowed.includes(ORDERS) || reliesOnGuard(group);
+  const left = found.filter(({ name, isOrder }) => !(isOrder ? mayOrder : allowed.includes(name)));
+  return left.filter(
+    (work, i) => left.findIndex(({ name, isOrder }) => name === work.name && isOrder === work.isOrder) === i,
   );
 }
 
@@ -100,11 +101,17 @@ export interface Forced {
   readonly restored?: ClusterDocument | undefined;
 }
 
-/** Whether `--force` is the word for all that the member has systemd start. */
-async function forcesOrders(group: GroupSpec, member: MemberSpec, forced: Forced): Promise<boolean> {
-  if (member.type !== "resource" || !isJudgedScript(member)) return false;
-  const isUnseen = forced.failing?.includes(group.name) || forced.withGuests?.includes(member);
-  return isUnseen || (await ordersOf(group, member)).length > 0;
+/** Whether the member may give an order that no text on this node shows. */
+function mayHideOrders(
+  { name }: GroupSpec,
+  member: MemberSpec,
+  { states, failing, withGuests }: Forced,
+): boolean {
+  const answersByStop =
+    member.type === "unit"
+      ? states.some((each) => each.get(member.unit)?.endsBy !== undefined)
+      : member.type === "resource" && givesOwnOrders(member);
+  return answersByStop && (failing?.includes(name) === true || withGuests?.includes(member) === true);
 }
 
 const byName = (document: ClusterDocument | null | undefined) =>
@@ -124,11 +131,9 @@ export async function withAllowedWork(
     for (const member of group.members) {
       const kept = allowedBefore(was, member);
       const all = new Set([...kept, ...allowedBefore(restored.get(group.name), member)]);
-      if (forced !== null && (await forcesOrders(group, member, forced))) all.add(ORDERS);
-      for (const { name } of forced === null
-        ? []
-        : await unleasedWorkOf(group, member, forced.states, [...all]))
-        all.add(name);
+      const found = forced === null ? [] : await unleasedWorkOf(group, member, forced.states);
+      for (const { name, isOrder } of found) all.add(isOrder ? ORDERS : name);
+      if (forced !== null && mayHideOrders(group, member, forced)) all.add(ORDERS);
       if (forced?.withGuests?.includes(member)) all.add(GUESTS);
       // Only the file itself gives that.
       all.delete(ANYTHING);

@@ -3,9 +3,17 @@ import { unitsStartedBy } from "./delegation/askedunits.ts";
 import { type BootDoubt, bootDoubtOf } from "./delegation/bootguests.ts";
 import { choosesEngine } from "./delegation/engines.ts";
 import { containerNamedBy, isProvenRun, unendedAmong } from "./delegation/namedcontainers.ts";
+import { ordersIn } from "./delegation/orders.ts";
 import { shellStepsIn, stopStepsIn } from "./delegation/texts.ts";
-import { unleasedCallsOf } from "./delegation/unleased.ts";
-import { startersOf, unitsWrappedByUnit } from "./delegation/wrappedunits.ts";
+import {
+  calledTasks,
+  handOvers,
+  queuedJobs,
+  supervisedWork,
+  type Unleased,
+  untaggedLogins,
+} from "./delegation/unleased.ts";
+import { callsOfStart, startersOf, unitsWrappedByUnit } from "./delegation/wrappedunits.ts";
 import { type Reached, walkFrom } from "./reach.ts";
 import { hasOwnGuard } from "./reserved.ts";
 import { comesBack, containerStepsAmong } from "./unguarded.ts";
@@ -108,6 +116,20 @@ export async function withCompanions(
       },
       pulled: pulled.filter((each) => !startsAtBoot(each)),
     });
+  }
+  return found;
+}
+
+/** Of a unit and its parts, by this machine's scripts. */
+export async function unleasedCallsOf(state: UnitState): Promise<Unleased[]> {
+  const found: Unleased[] = [];
+  for (const each of [state, ...state.parts.values()]) {
+    const { starts = [], names, endsBy } = each;
+    const calls = await callsOfStart(starts, names[0]).catch(() => []);
+    found.push(...(await calledTasks(calls, state)), ...untaggedLogins(calls, each));
+    // A unit without a process answers by its stop command (G8).
+    if (endsBy === undefined) found.push(...handOvers(calls), ...supervisedWork(await shellStepsIn(starts)));
+    else found.push(...queuedJobs(calls), ...(await ordersIn(calls, [])));
   }
   return found;
 }

@@ -12,9 +12,10 @@ import { faultOfGuarded, withGuardedMembers } from "../../daemon/outliving/guard
 import { stopCommandFault, type UnitStates } from "../../daemon/outliving/units.ts";
 import { withAllowedWork } from "../../daemon/outliving/unleased.ts";
 import { groupCodec } from "../../proto/document.ts";
+import { unleasedCallsOf } from "../../services/agents/companions.ts";
 import { launcherAskedBy } from "../../services/agents/delegation/launchers.ts";
 import { stepsOf } from "../../services/agents/delegation/texts.ts";
-import { handOvers, unleasedCallsOf } from "../../services/agents/delegation/unleased.ts";
+import { handOvers } from "../../services/agents/delegation/unleased.ts";
 import { stateOf, type UnitState } from "../../services/agents/unitstate.ts";
 import { documentOf, verdictOf, yamlWith } from "../services/resources/documents.ts";
 

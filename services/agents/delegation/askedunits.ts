@@ -31,7 +31,9 @@ export function namesInOrder([program = "", ...words]: readonly string[]): strin
   const verb = words.findIndex((word) => VERBS.test(word));
   if (verb < 0 || (words[verb]!.endsWith("enable") && !words.includes("--now"))) return [];
   // A template starts nothing, and would make systemd refuse the question about the others.
-  return words.slice(verb + 1).filter((word) => !/^-|^$|@(\.\w+)?$/.test(word));
+  const names = words.slice(verb + 1).filter((word) => !/^-|^$|@(\.\w+)?$/.test(word));
+  // `enable` also takes the path of a unit's file.
+  return words[verb]!.endsWith("enable") ? names.map((name) => basename(name)) : names;
 }
 
 /** Those of the system's manager. Pure. */
@@ -70,10 +72,9 @@ export const OF_PODMAN = / healthcheck run |\/aardvark-dns /;
  * Whether this call makes a unit that its caller's guard does not reach. A scope keeps its tag, and the bridge only
  * carries a call with `--machine`. Pure.
  */
-export const makesLastingUnit = (call: readonly string[], mayWait: boolean): boolean =>
+export const makesLastingUnit = (call: readonly string[]): boolean =>
   makesUnit(call) &&
   !optionsOfRun(call).some((each) => /^(--(scope|help|version)|-h)$/.test(each)) &&
-  !(mayWait && waitsForItsUnit(call)) &&
   !OF_PODMAN.test(call.join(" ")) &&
   !call.some((word) => basename(word) === "systemd-stdio-bridge");
 

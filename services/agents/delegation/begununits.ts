@@ -82,6 +82,10 @@ export function asksFor(
   return words.includes("systemd-run") && marks.some((mark) => words.includes(mark));
 }
 
+/** Tools start these on any machine, as `mount.nfs` and `mdadm` do, and none serves a group's clients by itself. */
+export const HELPER =
+  /^(rpc-|nfs-(idmapd|mountd|utils)|nfsdcld|mdmon@|mdadm-|lvm2?-|dm-event|systemd-(?!nspawn)|user-runtime-dir@)/;
+
 export const isOfSystem = (unit: string, state: UnitState): boolean =>
   /^(systemd-(?!\w+spawn@)|dbus[-.]|polkit\.)/.test(unit) && !state.isSites;
 

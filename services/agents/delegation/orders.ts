@@ -1,36 +1,30 @@
 /**
- * A script with hard proofs may have systemd start only what is known to need no stop (G14). No node can follow all
- * that another unit leads to, so that needs the operator's word.
+ * A member that answers by its own stop may have systemd start only what is known to need no stop (G14). No node can
+ * follow all that another unit leads to, so any other call is an order, and needs the operator's word.
  */
+import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
-import { isStorage } from "../../disknames.ts";
-import type { Resource } from "../../port.ts";
+import { unguarded } from "../../resources.ts";
 import { hasOwnGuard } from "../reserved.ts";
-import { ownStartOf } from "../resources/kinds.ts";
-import { packageUnitsOf } from "../resources/packageunit.ts";
 import { hasSystemd } from "../systemctl.ts";
 import { monotonicNow, plainStates, type UnitState } from "../unit.ts";
 import { isOfBoot } from "../unitstate.ts";
 import { makesLastingUnit, namesToStart, unitsStartedBy } from "./askedunits.ts";
-import { isOfSystem } from "./begununits.ts";
+import { HELPER, isOfSystem } from "./begununits.ts";
+import { type Call, watchCalls } from "./calls.ts";
 import { unitsEnabledBefore } from "./enabledunits.ts";
-import { handOvers, type Unleased } from "./unleased.ts";
+import { describeLaterUnleased, handOver, handOvers, type Unleased } from "./unleased.ts";
 import { isUsersOrder } from "./userunits.ts";
 import { bootStartersOf } from "./wrappedunits.ts";
-
-/** What stock agents and agents of storage start is known. */
-export const isJudgedScript = (resource: Resource): boolean =>
-  ownStartOf(resource) !== null && !isStorage(resource);
 
 const ITS_STOP_ENDS_ALL = "its stop ends all that follows from that call";
 
 const stemOf = (unit: string): string => unit.replace(/(@.*)?\.service$/, "");
 
-/** The node reserves that unit, and stops it with the script (R15). */
-const isOfItsPackage = (script: Resource, unit: string, { isSites }: UnitState): boolean =>
-  !isSites && packageUnitsOf(script).includes(stemOf(unit));
+const isAsPackaged = ({ isSites, dropIns = [] }: UnitState): boolean =>
+  !isSites && dropIns.every((path) => /^(\/usr)?\/lib\/|leasehold[^/]*$/.test(path));
 
-/** A link from `since` on may be the script's own, which the node takes away. */
+/** A link from `since` on may be the member's own, which the node takes away. */
 async function startsAtEachBoot(unit: string, since: Millis): Promise<boolean> {
   const starters = await bootStartersOf(unit);
   if (starters.length === 0) return false;
@@ -38,18 +32,26 @@ async function startsAtEachBoot(unit: string, since: Millis): Promise<boolean> {
   return [...states].some(([each, { file }]) => linked.includes(each) || !/^(en|dis)abled$/.test(file));
 }
 
-/** `since` is by systemd's clock. Throws if systemd does not answer. */
-async function unleasedAmong(script: Resource, names: readonly string[], since: Millis): Promise<string[]> {
+export interface Caller {
+  /** The units of its package, without `.service`. The node reserves them, and stops them with it (R15). */
+  readonly own: readonly string[];
+  /** When its start began, by systemd's clock. */
+  readonly since: Millis;
+}
+
+/** Throws if systemd does not answer. */
+async function orderedAmong(names: readonly string[], { own, since }: Caller): Promise<string[]> {
   // A pattern stands for other units on each node.
-  const unleased = names.filter((name) => /[*?[]/.test(name));
-  const plain = names.filter((name) => !unleased.includes(name));
+  const ordered = names.filter((name) => /[*?[]/.test(name));
+  const plain = names.filter((name) => !ordered.includes(name));
   for (const [name, state] of plain.length === 0 ? [] : await plainStates(plain)) {
     const [unit = name] = state.names;
     const startsNothing = !state.loaded && state.active === "inactive";
     if (startsNothing || isOfBoot(unit) || hasOwnGuard(unit) || isOfSystem(unit, state)) continue;
-    if (!isOfItsPackage(script, unit, state) && !(await startsAtEachBoot(unit, since))) unleased.push(unit);
+    const isKnown = isAsPackaged(state) && (own.includes(stemOf(unit)) || HELPER.test(unit));
+    if (!isKnown && !(await startsAtEachBoot(unit, since))) ordered.push(unit);
   }
-  return unleased;
+  return ordered;
 }
 
 const orderOf = (unit: string): Unleased => ({
@@ -58,27 +60,41 @@ const orderOf = (unit: string): Unleased => ({
   unless: ITS_STOP_ENDS_ALL,
 });
 
-const ofNewUnits = (calls: readonly string[]): Unleased[] =>
-  handOvers(calls, ITS_STOP_ENDS_ALL).filter(({ name }) => name.startsWith("system"));
-
-/** The orders in the steps of its text. Without an answer of systemd, its start shows them. */
-export async function ordersIn(script: Resource, steps: readonly string[]): Promise<Unleased[]> {
-  if (!hasSystemd() || !isJudgedScript(script)) return [];
+/** The orders in the steps of a text. Without an answer of systemd, the start shows them. */
+export async function ordersIn(steps: readonly string[], own: readonly string[]): Promise<Unleased[]> {
+  if (!hasSystemd()) return [];
   // The call of an init script reads as the start of its unit.
-  const named = unitsStartedBy(steps).filter((unit) => !packageUnitsOf(script).includes(stemOf(unit)));
-  const units = await unleasedAmong(script, named, monotonicNow()).catch(() => []);
-  return [...units.map(orderOf), ...ofNewUnits(steps)];
+  const named = unitsStartedBy(steps).filter((unit) => !own.includes(stemOf(unit)));
+  const units = await orderedAmong(named, { own, since: monotonicNow() }).catch(() => []);
+  const ofNewUnits = handOvers(steps, ITS_STOP_ENDS_ALL).filter(({ name }) => name.startsWith("system"));
+  return [...units.map(orderOf), ...ofNewUnits].map((each) => ({ ...each, isOrder: true }));
 }
 
-/** The order in a call that it was seen to make, if any. Throws if systemd does not answer. */
-export async function orderBy(
-  script: Resource,
-  call: readonly string[],
-  { since, isOfMonitor }: { readonly since: Millis; readonly isOfMonitor: boolean },
-): Promise<Unleased | undefined> {
-  if (!isJudgedScript(script)) return undefined;
-  const [unit] = await unleasedAmong(script, namesToStart(call), since);
-  if (unit !== undefined) return orderOf(unit);
-  if (isUsersOrder(call)) return ofNewUnits(["systemctl --user start "])[0];
-  return makesLastingUnit(call, isOfMonitor) ? ofNewUnits(["systemd-run "])[0] : undefined;
+/** Why a member is refused for this call; or null. Throws if systemd does not answer. */
+export async function whyOrderRefused(call: readonly string[], caller: Caller): Promise<string | null> {
+  const [unit] = await orderedAmong(namesToStart(call), caller);
+  if (unit !== undefined) return describeLaterUnleased(orderOf(unit));
+  const client = isUsersOrder(call) ? "systemctl --user" : makesLastingUnit(call) ? "systemd-run" : null;
+  return client && describeLaterUnleased(handOver(client, ITS_STOP_ENDS_ALL));
+}
+
+/** Runs the start of a unit without a process. Throws if that has given an order, however it has ended. */
+export async function refusingOrders<T>(
+  { cgroups, tag }: { readonly cgroups: readonly string[]; readonly tag: number },
+  start: () => Promise<T>,
+): Promise<T> {
+  const [calls, over] = [new Map<string, readonly string[]>(), new AbortController()];
+  const caller = { own: [], since: monotonicNow() };
+  const listener = ({ words }: Call): void => void calls.set(words.join(" "), words);
+  const watch = { tag, youth: 0, until: Number.POSITIVE_INFINITY, listener };
+  await Promise.all(cgroups.map((cgroup) => watchCalls(cgroup, watch, over.signal)));
+  return start().finally(async () => {
+    // The watcher's last line may be unread.
+    await nextTurn();
+    over.abort();
+    for (const call of calls.values()) {
+      const why = await whyOrderRefused(call, caller);
+      if (why !== null) throw unguarded(why);
+    }
+  });
 }

@@ -172,7 +172,7 @@ export interface Requester extends Pick<Trial, "name" | "cgroup" | "runtimeDirec
   readonly ofOthers: readonly string[];
   /** Gets each request, with the units that it starts. One may come after the start has ended. */
   seen(found: Seen): void;
-  /** Gets each call of its own, and again at each look. Throws if systemd does not answer. */
+  /** Gets each call of its own. Throws if systemd does not answer. */
   judge(call: Request): Promise<void>;
   /** Gets each change. */
   open(requests: OpenRequests): void;
@@ -245,7 +245,6 @@ export function watchRequests(
     over,
   );
   let judging = Promise.resolve();
-  const judge = async (call: Request): Promise<void> => (call.isOfUnit ? undefined : caller.judge(call));
   const notes = unnoted.get(name) ?? new Set();
   unnoted.set(name, notes);
 
@@ -257,7 +256,6 @@ export function watchRequests(
       await wait(pause);
       // A slow login may keep the client from giving its order.
       const isCalling = existsSync(`/proc/${call.pid}`);
-      await judge(call);
       const { hasArrived, isOpen, ...found } = await lookAt(call, aftermath, before, since);
       seen(found);
       if (aftermath.strangers.length > 0) tell();
@@ -271,8 +269,7 @@ export function watchRequests(
   function heard({ words, ids, begunAt, pid, isOfUnit }: Request): void {
     const call = { words, ids, begunAt, pid, isOfUnit };
     if (hasSystemd() && (isOrder(words) || isUsersOrder(words))) {
-      // `follow` asks again.
-      judging = Promise.allSettled([judging, judge(call)]).then(() => {});
+      if (!isOfUnit) judge(call);
       unwatched.add(call);
       aftermath.follow(call);
     }
@@ -283,6 +280,10 @@ export function watchRequests(
       open.delete(call);
       tell();
     });
+  }
+  function judge(call: Request): void {
+    const first = caller.judge(call).catch(() => keepNoting(() => caller.judge(call)));
+    judging = judging.then(() => first);
   }
   /** What fails is tried again, and once more by each stop. */
   function keepNoting(attempt: () => Promise<void>): void {

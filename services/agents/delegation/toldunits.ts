@@ -11,7 +11,7 @@ import { hasOwnGuard } from "../reserved.ts";
 import { hasSystemd } from "../systemctl.ts";
 import { attempt } from "../tags.ts";
 import { plainStates, type UnitState } from "../unit.ts";
-import { unitRuns } from "./begununits.ts";
+import { HELPER, unitRuns } from "./begununits.ts";
 import { ask } from "./engines.ts";
 import { usersOf } from "./leftunits.ts";
 import { isLasting, startedUnitsIn, straysAmong } from "./startedunits.ts";
@@ -24,10 +24,6 @@ interface Note {
   /** The ids of the runs that have outlasted the member's stop here. It only needs those units. */
   readonly left: readonly string[];
 }
-
-/** Tools start these on any machine, as `mount.nfs` and `mdadm` do, and none serves a group's clients by itself. */
-const HELPER =
-  /^(rpc-|nfs-(idmapd|mountd|utils)|nfsdcld|mdmon@|mdadm-|lvm2?-|dm-event|systemd-(?!nspawn)|user-runtime-dir@)/;
 
 /** A note as it is stored, with the script or unit that it is about. */
 type Stored = Note & { readonly subject: string };

@@ -5,8 +5,6 @@ import { unitsStartedBy } from "./askedunits.ts";
 import { isOfSystem } from "./begununits.ts";
 import { launcherAskedBy } from "./launchers.ts";
 import { ONLY_NAMES, usesOf } from "./programs.ts";
-import { shellStepsIn } from "./texts.ts";
-import { callsOfStart } from "./wrappedunits.ts";
 
 export interface Unleased {
   /** A unit or a program. Revisions keep it, so it is never a script's text, which may hold a secret. */
@@ -15,6 +13,8 @@ export interface Unleased {
   readonly fault: string;
   /** What `--force` vouches for. */
   readonly unless: string;
+  /** One word allows all such work of a member (orders.ts). */
+  readonly isOrder?: boolean;
 }
 
 export const describeLaterUnleased = ({ fault, unless }: Unleased): string =>
@@ -70,17 +70,21 @@ const HANDS_OVER: Readonly<Record<string, (step: string) => boolean>> = {
     usesOf("batch", step).some(({ isProgram, rest }) => isProgram && /^($|\d?[<>]|-[fmM]\b)/.test(rest)),
 };
 
+/** The line itself may hold a secret, and this goes to the log. */
+export const handOver = (name: string, unless: string): Unleased => ({
+  name,
+  fault: `it calls "${name}", whose work needs no lease. Run that work directly`,
+  unless,
+});
+
 /** The node refuses such a call whenever it counts, also after `--force`. */
 export const handOvers = (
   calls: readonly string[],
   unless = "that call is no part of its start, and its work may run on two nodes",
 ): Unleased[] =>
-  Object.entries(HANDS_OVER).flatMap(([name, isCall]) => {
-    if (!calls.some((each) => !ONLY_NAMES.test(each) && isCall(each))) return [];
-    // The line itself may hold a secret, and this goes to the log.
-    const fault = `it calls "${name}", whose work needs no lease. Run that work directly`;
-    return { name, fault, unless };
-  });
+  Object.entries(HANDS_OVER).flatMap(([name, isCall]) =>
+    calls.some((each) => !ONLY_NAMES.test(each) && isCall(each)) ? handOver(name, unless) : [],
+  );
 
 /** For a member that answers by its own stop (X1). No stop takes back a job of atd, and no trial waits for it. */
 export const queuedJobs = (calls: readonly string[]): Unleased[] =>
@@ -107,17 +111,3 @@ export const supervisedWork = (steps: readonly string[]): Unleased[] =>
     fault: `what ${name} starts does not end with the lease; run the program itself`,
     unless: "that supervisor is a part of this group",
   }));
-
-/** Of a unit and its parts, by this machine's scripts. */
-export async function unleasedCallsOf(state: UnitState): Promise<Unleased[]> {
-  const found: Unleased[] = [];
-  for (const each of [state, ...state.parts.values()]) {
-    const { starts = [], names, endsBy } = each;
-    const calls = await callsOfStart(starts, names[0]).catch(() => []);
-    found.push(...(await calledTasks(calls, state)), ...untaggedLogins(calls, each));
-    // A unit without a process answers by its stop command (G8).
-    if (endsBy === undefined) found.push(...handOvers(calls), ...supervisedWork(await shellStepsIn(starts)));
-    else found.push(...queuedJobs(calls));
-  }
-  return found;
-}

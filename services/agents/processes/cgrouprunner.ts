@@ -12,6 +12,7 @@ import { reopen } from "../activators.ts";
 import { createCgroup, isPopulated, killAll } from "../cgroup.ts";
 import { bootUnitsOfStart, tryBootUnits } from "../delegation/boottrial.ts";
 import { type Monitors, refusingPath } from "../delegation/command.ts";
+import { refusingOrders } from "../delegation/orders.ts";
 import { EscapeWatch } from "../escapewatch.ts";
 import { isAlive, type MainProcess, recallMain } from "../exec.ts";
 import { FOR_GUARD, groupOf, marksOf } from "../files.ts";
@@ -179,10 +180,9 @@ export class CgroupRunner implements ServiceRunner {
         const isWatched = state?.endsBy === undefined;
         if (isWatched && left === null) return await this.#runWatchedUnit(spec, deadline, service);
         if (left === null) {
-          const member = { cgroup, tag: tagOf(this.#options.runtimeDirectory, spec.name) };
-          service.bootUnits = await bootUnitsOfStart(member, () =>
-            this.#runUnit(spec, deadline, service, false),
-          );
+          const member = { cgroup, cgroups, tag: tagOf(this.#options.runtimeDirectory, spec.name) };
+          const start = () => bootUnitsOfStart(member, () => this.#runUnit(spec, deadline, service, false));
+          service.bootUnits = await (spec.mayNotOrder ? refusingOrders(member, start) : start());
           return;
         }
         if (isWatched)

@@ -6,15 +6,15 @@ import { isStorage } from "../../disknames.ts";
 import type { ResourceSpec } from "../../port.ts";
 import { unitsStartedBy } from "../delegation/askedunits.ts";
 import type { Asked } from "../delegation/leftunits.ts";
-import { orderBy } from "../delegation/orders.ts";
+import { whyOrderRefused } from "../delegation/orders.ts";
 import { isNoting, type Request, type Requester, resumeRequests } from "../delegation/requests.ts";
-import { describeLaterUnleased } from "../delegation/unleased.ts";
 import { callsOfStart } from "../delegation/wrappedunits.ts";
 import { hasSystemd } from "../systemctl.ts";
 import { tagOf } from "../tags.ts";
 import { monotonicNow } from "../unit.ts";
-import { mayWrapUnits, programOf } from "./kinds.ts";
+import { givesOwnOrders, mayWrapUnits, programOf } from "./kinds.ts";
 import type { OperationDeps } from "./operations.ts";
+import { packageUnitsOf } from "./packageunit.ts";
 import type { ResourceRecord, ResourceRecords } from "./records.ts";
 
 export interface NoteDeps extends OperationDeps {
@@ -65,14 +65,12 @@ export function unitsOnlyOf(records: ResourceRecords, name: string): Asked {
 /** Notes why the resource is refused, if that call needs the operator's word. */
 async function judge(deps: NoteDeps, name: string, call: Request, isOfMonitor: boolean): Promise<void> {
   const { spec, refusal, openRequests } = deps.records.get(name) ?? {};
-  if (!spec?.mayNotOrder || refusal !== undefined) return;
+  if (!spec?.mayNotOrder || !givesOwnOrders(spec) || refusal !== undefined) return;
   const linkedAt = isOfMonitor ? call.begunAt - LINK_MS : (openRequests?.beganAt ?? call.begunAt);
-  const order = await orderBy(spec, call.words, {
-    since: monotonicNow() - bootNow() + linkedAt,
-    isOfMonitor,
-  });
-  if (order === undefined) return;
-  amend(deps.records, name, (record) => ({ refusal: record.refusal ?? describeLaterUnleased(order) }));
+  const since = monotonicNow() - bootNow() + linkedAt;
+  const why = await whyOrderRefused(call.words, { own: packageUnitsOf(spec), since });
+  if (why === null) return;
+  amend(deps.records, name, (record) => ({ refusal: record.refusal ?? why }));
   deps.onRefusal(name);
 }
 

@@ -1,6 +1,7 @@
 /** The agent of each kind of resource. */
 import { existsSync } from "node:fs";
 import { messageOf } from "../../../errors.ts";
+import { isStorage } from "../../disknames.ts";
 import type { Resource } from "../../port.ts";
 import { isStockAgent } from "../../resources.ts";
 import { straysAmong } from "../delegation/startedunits.ts";
@@ -43,6 +44,10 @@ export function ownStartOf(resource: Resource): string[] | null {
   const { binfile = "", cmdline_options: options = "" } = resource.parameters;
   return resource.subject === "heartbeat:anything" ? [binfile, ...options.split(" ")] : null;
 }
+
+/** What a stock agent or an agent of storage has systemd start is known (G14). */
+export const givesOwnOrders = (resource: Resource): boolean =>
+  ownStartOf(resource) !== null && !isStorage(resource);
 
 /** The units of storage serve the whole machine. */
 export const mayWrapUnits = (resource: Resource): boolean => hasSystemd() && isScript(resource);

@@ -1,9 +1,9 @@
-/** A script with hard proofs orders a unit only by the operator's word (G14). */
+/** A member that answers by its own stop orders a unit only by the operator's word (G14). */
 import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { machine, newDriver, property, startUserManager, until } from "./machine.ts";
-import { CALLS, MARKING, SYSTEMCTL, script } from "./members.ts";
+import { CALLS, MARKING, NAME, SYSTEMCTL, script } from "./members.ts";
 
 const ORDERS_DEMO = /it has systemd start demo\.service, .*--force on this node if its stop ends all/;
 /** A busy machine may hide one call from the watcher. */
@@ -20,6 +20,7 @@ for (const [what, start, reason] of [
   ["starts a disabled unit", CALLS, ORDERS_DEMO],
   ["starts it and then fails", `${CALLS}; exit 1`, ORDERS_DEMO],
   ["enables it first", `${SYSTEMCTL} enable --now demo; ${CALLS}`, ORDERS_DEMO],
+  ["enables it by its path", thrice("systemctl enable --now /etc/systemd/system/demo.service"), ORDERS_DEMO],
   ["waits for a unit that it makes", thrice("systemd-run --wait sleep 0.3"), /"systemd-run"/],
 ] as const)
   test(`G14: a script with hard proofs is refused if it ${what}`, async () => {
@@ -52,7 +53,7 @@ for (const [who, start, status] of [
     assert.equal(await property("ActiveState"), "inactive");
   });
 
-test("a script with hard proofs may restart a unit of the boot, make a scope, and wait for a check", async () => {
+test("a script with hard proofs may restart a unit of the boot, and make a scope", async () => {
   await machine.run(["systemctl", "enable", "--now", "demo"]);
   // The times of links are coarse.
   await sleep(100);
@@ -61,9 +62,8 @@ test("a script with hard proofs may restart a unit of the boot, make a scope, an
     "systemctl start absent network.target",
     "systemd-run --scope true",
   ];
-  const status = `systemd-run -qP true && ${MARKING[2]}`;
   const driver = newDriver();
-  assert.equal((await driver.ask("start", await withoutWord(thrice(calls.join("; ")), status))).value, null);
+  assert.equal((await driver.ask("start", await withoutWord(thrice(calls.join("; "))))).value, null);
   await sleep(3000);
   assert.deepEqual(driver.exits, []);
 });
@@ -86,7 +86,7 @@ test("G14: apply asks for the word if the text of such a script shows an order",
   assert.equal(await faultOf("systemctl start demo"), null);
 });
 
-test("an init script may have systemd start the unit of its package, but not a site's unit of that name", async () => {
+test("an init script may have systemd start the unit of its package, unless the site has changed it", async () => {
   const unit = "[Service]\nExecStart=sleep 1000\n";
   const driver = newDriver();
   await machine.write("/lib/systemd/system/thing.service", unit);
@@ -97,7 +97,31 @@ test("an init script may have systemd start the unit of its package, but not a s
   await machine.run([
     "sh",
     "-c",
-    "mv /lib/systemd/system/thing.service /etc/systemd/system; systemctl daemon-reload",
+    "cd /etc/systemd/system; mkdir -p thing.service.d; echo [Unit] >thing.service.d/a.conf; systemctl daemon-reload",
   ]);
   assert.match(String((await driver.ask("start", order)).value), /start thing\.service/);
+});
+
+test("G14: a unit without a process needs the word too, for a call in its text or in a program", async () => {
+  const driver = newDriver();
+  async function install(start: string): Promise<void> {
+    const stop = "ExecStopPost=true";
+    await machine.write(
+      "/etc/systemd/system/wrap.service",
+      `[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=${start}\n${stop}\n`,
+    );
+    await machine.run(["systemctl", "daemon-reload"]);
+  }
+  await install("systemctl start demo");
+  const asked = { member: "{unit: wrap.service}", unit: "wrap.service", hard: true };
+  assert.match(String((await driver.ask("task-fault", asked)).value), /start demo\.service, .*add --force/);
+  await machine.write("/run/hides", `system q(${CALLS})`);
+  await install("perl /run/hides");
+  const spec = { type: "unit", name: NAME, unit: "wrap.service", startTimeout: 20_000, isHard: true };
+  assert.match(
+    String((await driver.ask("start", { spec: { ...spec, mayNotOrder: true } })).value),
+    ORDERS_DEMO,
+  );
+  assert.equal((await driver.ask("stop")).value, null);
+  assert.equal((await driver.ask("start", { spec })).value, null);
 });
