@@ -177,15 +177,18 @@ export function probeObjection(
 export function leftActiveWarnings(ledger: Ledger): string[] {
   const { nodes = [], groups = [] } = ledger.document ?? {};
   return groups.flatMap((spec) => {
+    const lease = ledger.leases.get(spec.name);
+    const refusal = lease && !ledger.stopped.has(spec.name) && whyHeldByRefusal(lease);
+    if (refusal) return `no node may start ${spec.name}: ${refusal}`;
     if (spec.proofs !== "hard") return [];
     // A holder reports a start only if it is slow.
-    const waits = ledger.leases.get(spec.name)?.report ? describeRound(ledger, spec.name) : [];
+    const waits = lease?.report ? describeRound(ledger, spec.name) : [];
     const objections = nodes.flatMap(({ name: node }) => {
       const record = currentSession(ledger, node);
       if (record === null) return holdsBack(ledger, spec, node) ? describeLeft(ledger, spec, node) : [];
       if (waits.length > 0) return [];
       // While the group runs, the failover readiness names an active member.
-      const isDown = ledger.leases.get(spec.name)?.state === "vacant" && !ledger.stopped.has(spec.name);
+      const isDown = lease?.state === "vacant" && !ledger.stopped.has(spec.name);
       return (isDown || doubtOf(spec, record) !== undefined ? wordsAgainst(ledger, spec, node) : null) ?? [];
     });
     return [...waits, ...objections.map((why) => `no node may start ${spec.name}: ${why}`)];

@@ -16,7 +16,7 @@ import { move } from "../../daemon/operations/requests.ts";
 import { turnOf } from "../../daemon/restart/turn.ts";
 import { decodeLedger, encodeLedger } from "../../proto/state.ts";
 import { place } from "../../services/placement/place.ts";
-import { probeObjection } from "../../services/placement/verdicts.ts";
+import { leftActiveWarnings, probeObjection } from "../../services/placement/verdicts.ts";
 import {
   alpha,
   beta,
@@ -463,6 +463,7 @@ test("G14: a refusal holds the group until an operator forgives it or its member
     place(world.ledger, web, { alive: () => true }).reason,
     /alpha has refused it.* left on alpha; .*leasehold retry web/,
   );
+  assert.match(leftActiveWarnings(world.ledger).join(), /^no node may start web: alpha has refused it/);
   const restored = await decodeLedger(Readable.from(encodeLedger(world.ledger)));
   assert.deepEqual(restored.leases.get(web), world.lease());
   world.done({ type: "forgive", group: web, node: alpha });
