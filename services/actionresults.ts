@@ -153,7 +153,12 @@ export function serviceExited(
       enter(local, "restarting", why, context.now, end.cause);
     return [];
   }
-  if (member.resource.presence !== "present" || member.resource.undoing !== null) return [];
+  // A stop for another reason must not hide a refusal, which keeps the group from every node (G14).
+  if (member.resource.undoing !== null)
+    return end.cause === "unguarded" && local.gaveUp?.cause !== end.cause
+      ? [giveUp(local, why, end.cause)]
+      : [];
+  if (member.resource.presence !== "present") return [];
   return exited(local, member, why, context, end.byGuard, end.cause);
 }
 

@@ -157,6 +157,19 @@ test("G14: a refusal does not stand if the member has changed before the release
   assert.deepEqual([world.lease().failures.has(SELF), world.lease().refusedOn], [true, undefined]);
 });
 
+test("G14: a refusal that is found only during the stop for a move hands the group on to nobody", () => {
+  const world = serving(4, withServer());
+  const successor = world.other();
+  world.ending = ({ type }) => {
+    if (type === "stop-service")
+      world.feed({ type: "service-exited", group, member: "server", why: "", cause: "unguarded" });
+    return { ok: true, detail: "" };
+  };
+  world.commit({ type: "promise", group, successor, fromToken: world.lease().token, reason: "" });
+  world.pass(10 * TTL);
+  assert.deepEqual([world.lease().state, world.lease().refusedOn, world.handoffs], ["vacant", [SELF], []]);
+});
+
 test("G14: a move during a refused member's stop neither hides the refusal nor hands the group on", () => {
   const world = serving(4, withServer());
   const successor = world.other();

@@ -103,6 +103,7 @@ export class ResourceRunner implements ServiceRunner {
         ),
       ),
       freeDisks: (group) => this.disks.follow(group),
+      onRefusedStop: (name, refusal) => this.#refuse(name, refusal),
       onRefusal: (name) => {
         const wanted = this.#wanted.get(name);
         if (wanted?.timer !== undefined) this.#monitorAfter(wanted, 0);
@@ -253,8 +254,12 @@ export class ResourceRunner implements ServiceRunner {
 
   #endsAsRefused(name: string): boolean {
     const { refusal } = this.#records.get(name) ?? {};
-    if (refusal !== undefined) this.#ended(name, unguarded(refusal).message, false, "unguarded");
+    if (refusal !== undefined) this.#refuse(name, refusal);
     return refusal !== undefined;
+  }
+
+  #refuse(name: string, refusal: string): void {
+    this.#ended(name, unguarded(refusal).message, false, "unguarded");
   }
 
   #recordFailure(name: string, failure: string): void {

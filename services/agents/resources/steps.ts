@@ -43,6 +43,8 @@ export interface StepDeps extends NoteDeps {
   readonly node: string;
   readonly mountPoints: MountPoints;
   readonly unstopped: UnstoppedResources;
+  /** A record with a `refusal` is about to go. */
+  readonly onRefusedStop: (name: string, refusal: string) => void;
   /** Resolves once no keeper has the disks of a group that has a record (X11). */
   readonly freeDisks: (group: string) => Promise<void>;
 }
@@ -279,6 +281,9 @@ export async function stopResource(deps: StepDeps, name: string, timeout: Millis
       name,
       `it has left ${unit} running, which is now stopped; start it at boot if each node may run it`,
     );
+  const { refusal } = deps.records.get(name) ?? {};
+  // A move may have overtaken the refusal, or maintenance has held it back.
+  if (refusal !== undefined) deps.onRefusedStop(name, refusal);
   deps.records.delete(name);
   deps.unstopped.delete(spec);
 }

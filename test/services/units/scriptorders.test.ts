@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { machine, newDriver, property, startUserManager, until } from "./machine.ts";
+import { has, machine, newDriver, property, startUserManager, until } from "./machine.ts";
 import { CALLS, MARKING, NAME, SYSTEMCTL, script } from "./members.ts";
 
 const ORDERS_DEMO = /it has systemd start demo\.service, .*--force on this node if its stop ends all/;
@@ -52,6 +52,18 @@ for (const [who, start, status] of [
     assert.equal((await driver.ask("stop")).value, null);
     assert.equal(await property("ActiveState"), "inactive");
   });
+
+test("G14: a stop that overtakes the start reports its order", async () => {
+  const driver = newDriver();
+  const started = driver.ask("start", await withoutWord(`${CALLS}; : > /run/now; sleep 1000`));
+  await until("the order", () => has("/run/now"));
+  assert.equal((await driver.ask("stop")).value, null);
+  await started;
+  assert.deepEqual(
+    driver.exits.map(({ cause }) => cause),
+    ["unguarded"],
+  );
+});
 
 test("a script with hard proofs may restart a unit of the boot, and make a scope", async () => {
   await machine.run(["systemctl", "enable", "--now", "demo"]);
