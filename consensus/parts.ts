@@ -6,6 +6,7 @@ import { CoreDriver } from "./coredriver.ts";
 import { DiskCertification, doubtOf, type StartedStore } from "./diskcertification.ts";
 import type { LeaderRuleView } from "./leaderrules.ts";
 import { LeaderTasks } from "./leadertasks.ts";
+import { GUARDED_FROM } from "./ledger/levels.ts";
 import { Levels } from "./levels.ts";
 import { LogApplier } from "./logapplier.ts";
 import { Membership } from "./membership.ts";
@@ -159,6 +160,8 @@ function leaderView(
   now: Millis,
 ): LeaderRuleView {
   const { core, ledger, options } = state;
+  const nextLevel = ledger.document === null ? levels.ready() : null;
+  const listed = (nextLevel ?? ledger.level) >= GUARDED_FROM ? options.listedBootstrap : undefined;
   return {
     self: options.core.self,
     ownSession: state.session,
@@ -174,8 +177,8 @@ function leaderView(
     timing: state.timing(),
     planner: options.planner,
     durableIndex: core.durableIndex,
-    nextLevel: ledger.document === null ? levels.ready() : null,
-    bootstrap: options.bootstrap,
+    nextLevel,
+    bootstrap: listed ?? options.bootstrap,
     appliedAll: ledger.applied === core.commit,
     caughtUp: ledger.applied === core.commit && ledger.appliedTerm === core.term,
     justWoke: now < state.wokeUntil || state.isLate(now),

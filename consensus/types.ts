@@ -167,6 +167,8 @@ export interface ReplicaOptions {
   readonly pair?: PairHandover | null;
   /** The document that the first leader proposes. Its timing applies until a document is committed. */
   readonly bootstrap: ClusterDocument;
+  /** Takes its place in a cluster that begins at a level with listed members (G8). */
+  readonly listedBootstrap?: ClusterDocument | undefined;
   readonly planner: Planner;
   /** Seeds the core's generator (election timeouts). */
   readonly seed: number;

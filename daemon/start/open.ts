@@ -8,7 +8,11 @@ import { REFUSALS } from "../../admission/tlslistener.ts";
 import type { NodeFile } from "../../configuration/node.ts";
 import { withZone, zoneOf } from "../../configuration/zones.ts";
 import type { CoreOptions, NodeId } from "../../consensus/core/types.ts";
-import { incarnation as incarnationOf, type Timing } from "../../consensus/ledger/types.ts";
+import {
+  type ClusterDocument,
+  incarnation as incarnationOf,
+  type Timing,
+} from "../../consensus/ledger/types.ts";
 import type { Replica } from "../../consensus/replica.ts";
 import { createReplica } from "../../consensus/replica.ts";
 import { openStore } from "../../consensus/store/open.ts";
@@ -90,6 +94,19 @@ export function putFirst({ urgent }: NodeFile, log: Logger, session: "first" | "
   }
 }
 
+/** Loads the checks of `apply` only if they have something to list. */
+async function withListedMembers(first: ClusterDocument, note: StartDeps["note"]): Promise<ClusterDocument> {
+  if (first.groups.every(({ accepts }) => accepts.includes("guard"))) return first;
+  const { withFirstMembers } = await import("../outliving/firstdocument.ts");
+  return withFirstMembers(first).catch((error) => {
+    note(
+      "warn",
+      `the members of the first document were not judged (${messageOf(error)}); apply it with --force`,
+    );
+    return first;
+  });
+}
+
 /** Opens the store and the audit file, and chooses the incarnation. */
 export async function openStorage({ file, note }: Pick<StartDeps, "file" | "note">) {
   const owner = { cluster: file.cluster.document.cluster, node: file.node };
@@ -102,7 +119,9 @@ export async function openStorage({ file, note }: Pick<StartDeps, "file" | "note
   const audit = await openAudit(join(file.data, "audit.jsonl"), (error) =>
     note("warn", `the audit file cannot be written, so decisions are missing from it: ${messageOf(error)}`),
   );
-  return { ...stored, store, contents, incarnation, audit, move };
+  const mayFound = stored.document === file.cluster.document;
+  const listedBootstrap = mayFound ? await withListedMembers(stored.document, note) : undefined;
+  return { ...stored, store, contents, incarnation, audit, move, listedBootstrap };
 }
 
 export const coreOptionsOf = (self: NodeId, timing: Timing): CoreOptions => ({
@@ -127,6 +146,7 @@ export function restoreReplica({ file, bootId, inherited }: StartDeps, storage: 
       followsGap: contents.entries.length > 0 || restored !== null,
       pair: inherited?.bootId === bootId ? (inherited.pair ?? null) : null,
       bootstrap: file.cluster.document,
+      listedBootstrap: storage.listedBootstrap,
       planner: createPlanner(),
       seed: randomInt(2 ** 31),
       compaction: COMPACTION,

@@ -13,6 +13,7 @@ import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import { commandsWithGuests, commandsWithUnits, unleasedWorkIn } from "../../daemon/machine/unguarded.ts";
 import { UnitChanges } from "../../daemon/machine/unitchanges.ts";
 import { withOutlivingChecks } from "../../daemon/outliving/check.ts";
+import { withFirstMembers } from "../../daemon/outliving/firstdocument.ts";
 import { forcedIn, withGuardedMembers, withOlderMembers } from "../../daemon/outliving/guardedmembers.ts";
 import { withAllowedWork } from "../../daemon/outliving/unleased.ts";
 import { documentOf, verdictOf, yamlWith } from "../services/resources/documents.ts";
@@ -53,6 +54,14 @@ test("G8: the next revision lists an older member that would pass as new", async
     "{lsb: only-on-others}",
   ])
     assert.equal(await listed(doubtful), false, doubtful);
+});
+
+test("G8: a founder lists the members with hard proofs that would pass as new", async () => {
+  const listed = async (members: string, proofs: string) =>
+    (await withFirstMembers(documentOf(yamlWith(members, proofs)))).groups[0]!.guarded;
+  const plain = "{command: [sleep, infinity], name: plain}";
+  assert.deepEqual(await listed(`${plain}, {command: [systemd-run, server]}`, "proofs: hard"), ["plain"]);
+  assert.equal(await listed(plain, "proofs: any"), undefined);
 });
 
 test("G8: a node is unfit once the script of such a member runs a container", async (t) => {

@@ -64,6 +64,9 @@ export class Group {
   #asked = 0;
   #made = 0;
 
+  /** The first document with its listed members. */
+  listed: ClusterDocument | undefined;
+
   constructor(names: readonly string[], compaction: Compaction, more: Partial<ClusterDocument> = {}) {
     this.#compaction = compaction;
     this.document = {
@@ -122,6 +125,7 @@ export class Group {
         pair,
         followsGap: this.followGaps.has(self),
         bootstrap: document,
+        listedBootstrap: this.listed,
         planner: createPlanner(),
         seed: name.charCodeAt(0),
         compaction: this.#compaction,

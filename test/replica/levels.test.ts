@@ -246,6 +246,22 @@ test("a new cluster with a check is founded while a member that does not vote is
   assert.equal(group.leader.replica.ledger.level, NEWEST_LEVEL);
 });
 
+test("G8: a first document lists its members, unless a founder of an earlier release could not read that", async () => {
+  const web = spec("web", { members: [command("server", { check: check() })] });
+  for (const [speaks, listed] of [
+    [NEWEST_LEVEL, ["server"]],
+    [3, undefined],
+  ] as const) {
+    const group = new Group(NAMES, COMPACTION, { groups: [web] });
+    group.listed = { ...group.document, groups: [{ ...web, guarded: ["server"] }] };
+    for (const name of NAMES) await group.start(name);
+    group.speak(speaks);
+    await group.led();
+    await group.until("there is a document", () => group.leader.replica.ledger.document !== null);
+    assert.deepEqual(group.leader.replica.ledger.document?.groups[0]?.guarded, listed);
+  }
+});
+
 test("the next level is the one that all members share, and a second upgrade starts a new day", async () => {
   const group = await inheritedCluster();
   const older = NAMES.find((name) => name !== group.leader.replica.self)!;
