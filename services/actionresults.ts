@@ -134,6 +134,10 @@ function addressNotMade(
   return [note(local, "warn", local.gaveUp.why)];
 }
 
+/** An end for another reason must not hide a refusal, which keeps the group from every node (G14). */
+const keepRefusal = (local: LocalGroup, why: string, cause: Cause): HolderAction[] =>
+  cause === "unguarded" && local.gaveUp?.cause !== cause ? [giveUp(local, why, cause)] : [];
+
 /** Restarts a service that has exited. After too many exits within its window, gives the group up. */
 export function serviceExited(
   local: LocalGroup,
@@ -153,11 +157,7 @@ export function serviceExited(
       enter(local, "restarting", why, context.now, end.cause);
     return [];
   }
-  // A stop for another reason must not hide a refusal, which keeps the group from every node (G14).
-  if (member.resource.undoing !== null)
-    return end.cause === "unguarded" && local.gaveUp?.cause !== end.cause
-      ? [giveUp(local, why, end.cause)]
-      : [];
+  if (member.resource.undoing !== null) return keepRefusal(local, why, end.cause);
   if (member.resource.presence !== "present") return [];
   return exited(local, member, why, context, end.byGuard, end.cause);
 }
@@ -193,10 +193,10 @@ function exited(
   const { now } = context;
   // The main process is gone. The next start or stop kills any others in the cgroup.
   member.resource.presence = "unknown";
-  if (local.phase === "stopping" || local.phase === "stop-failed") return [];
   if (local.gaveUp?.cause === "unguarded") return [];
-  // The service guard killed it at the deadline, so the service is not at fault.
-  if (now >= serviceDeadline(context)) return [];
+  // At its deadline the service guard has killed it, so the service is not at fault.
+  if (local.phase === "stopping" || local.phase === "stop-failed" || now >= serviceDeadline(context))
+    return keepRefusal(local, why, cause);
   const isResource = member.spec?.type === "resource";
   // A failed resource keeps its guard, so that its processes last until its agent stops them.
   if (isResource) member.resource.awaited = !byGuard;

@@ -170,6 +170,19 @@ test("G14: a refusal that is found only during the stop for a move hands the gro
   assert.deepEqual([world.lease().state, world.lease().refusedOn, world.handoffs], ["vacant", [SELF], []]);
 });
 
+test("G14: nor does a start that is refused after a move has overtaken it", () => {
+  const world = readyAt(4, withServer({ startTimeout: 60_000 }));
+  const successor = world.other();
+  world.ending = ({ type }) => (type === "start-service" ? "later" : { ok: true, detail: "" });
+  world.grant();
+  world.pass(TTL);
+  world.commit({ type: "promise", group, successor, fromToken: world.lease().token, reason: "" });
+  world.pass(TTL);
+  world.feed({ type: "done", action: world.later[0]!.id, ok: false, detail: "", cause: "unguarded" });
+  world.pass(10 * TTL);
+  assert.deepEqual([world.lease().state, world.lease().refusedOn, world.handoffs], ["vacant", [SELF], []]);
+});
+
 test("G14: a move during a refused member's stop neither hides the refusal nor hands the group on", () => {
   const world = serving(4, withServer());
   const successor = world.other();

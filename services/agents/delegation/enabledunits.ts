@@ -19,6 +19,12 @@ import { startedByManager } from "./userunits.ts";
 import { bootStartersOf } from "./wrappedunits.ts";
 
 const UNITS = "/etc/systemd/system";
+/** `enable --runtime` writes there. systemd then names a target of the boot, but no boot starts the unit. */
+const UNTIL_REBOOT = "/run/systemd/system";
+/** The links of packages, and those that each boot makes anew. */
+const OF_SYSTEM = ["/usr/lib/systemd/system", "/lib/systemd/system"].concat(
+  ["", ".early", ".late"].map((rank) => `/run/systemd/generator${rank}`),
+);
 const OF_ALL_USERS = "/etc/systemd/user";
 const RUNLEVELS = [2, 3, 4, 5].map((level) => `/etc/rc${level}.d`);
 const OF_LINKS = /\.(wants|requires|upholds)$/;
@@ -62,10 +68,12 @@ async function linksFor(
   return links.filter((link) => has(unitOf(link)) || isBare(unitOf(link)));
 }
 
+const linksIn = async (tops: readonly string[], more: readonly string[] = []): Promise<string[]> =>
+  pathsIn([...(await pathsIn(tops)).filter((path) => OF_LINKS.test(path)), ...more]);
+
 /** With `areOlder`, all the others. */
 async function linksSince(since: number, top: string, { areOlder = false } = {}): Promise<string[]> {
-  const folders = (await pathsIn([top])).filter((path) => OF_LINKS.test(path));
-  const all = await pathsIn([...folders, ...RUNLEVELS]);
+  const all = await linksIn(top === UNITS ? [top, UNTIL_REBOOT] : [top], RUNLEVELS);
   const made = await Promise.all(all.map((link) => lstat(link).catch(() => null)));
   // A clock that is behind, as after a boot, dates older links in the future.
   const isNew = (madeAt: number): boolean => madeAt >= since && madeAt <= Date.now() + TICK_MS;
@@ -138,8 +146,17 @@ const wallTimeOf = (time: Millis): number => Date.now() - monotonicNow() + time;
 export const unitsEnabledSince = async (from: Millis): Promise<string[]> =>
   (await linksSince(wallTimeOf(from), UNITS)).map(unitOf);
 
-export const unitsEnabledBefore = async (from: Millis): Promise<string[]> =>
-  (await linksSince(wallTimeOf(from), UNITS, { areOlder: true })).map(unitOf);
+/** The units with a link that is older than `from` and outlasts a reboot, and those with any other link. */
+export async function linkedUnits(from: Millis): Promise<Record<"lasting" | "passing", string[]>> {
+  const [all, older, ofSystem] = await Promise.all([
+    linksIn([UNITS, UNTIL_REBOOT], RUNLEVELS),
+    linksSince(wallTimeOf(from), UNITS, { areOlder: true }),
+    linksIn(OF_SYSTEM),
+  ]);
+  const lasting = older.filter((link) => !link.startsWith(UNTIL_REBOOT));
+  const passing = all.filter((link) => !lasting.includes(link));
+  return { lasting: [...lasting, ...ofSystem].map(unitOf), passing: passing.map(unitOf) };
+}
 
 /** Takes such links of these units away, and returns the units that the boot would have started. */
 export async function disableSince(units: readonly string[], from: Millis): Promise<string[]> {

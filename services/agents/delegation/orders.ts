@@ -2,17 +2,14 @@
  * A member that answers by its own stop may have systemd start only what is known to need no stop (G14). No node can
  * follow all that another unit leads to, so any other call is an order, and needs the operator's word.
  */
-import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
-import { unguarded } from "../../resources.ts";
 import { hasOwnGuard } from "../reserved.ts";
 import { hasSystemd } from "../systemctl.ts";
 import { monotonicNow, plainStates, type UnitState } from "../unit.ts";
 import { isOfBoot } from "../unitstate.ts";
 import { makesLastingUnit, namesToStart, unitsStartedBy } from "./askedunits.ts";
 import { HELPER, isOfSystem } from "./begununits.ts";
-import { type Call, watchCalls } from "./calls.ts";
-import { unitsEnabledBefore } from "./enabledunits.ts";
+import { linkedUnits } from "./enabledunits.ts";
 import { describeLaterUnleased, handOver, handOvers, type Unleased } from "./unleased.ts";
 import { isUsersOrder } from "./userunits.ts";
 import { bootStartersOf } from "./wrappedunits.ts";
@@ -28,8 +25,12 @@ const isAsPackaged = ({ isSites, dropIns = [] }: UnitState): boolean =>
 async function startsAtEachBoot(unit: string, since: Millis): Promise<boolean> {
   const starters = await bootStartersOf(unit);
   if (starters.length === 0) return false;
-  const [linked, states] = await Promise.all([unitsEnabledBefore(since), plainStates(starters)]);
-  return [...states].some(([each, { file }]) => linked.includes(each) || !/^(en|dis)abled$/.test(file));
+  const [{ lasting, passing }, states] = await Promise.all([linkedUnits(since), plainStates(starters)]);
+  // Without any link, it is wanted in the text of a target.
+  return [...states].some(
+    ([each, { file }]) =>
+      lasting.includes(each) || (/^(static|generated)$/.test(file) && !passing.includes(each)),
+  );
 }
 
 export interface Caller {
@@ -76,25 +77,4 @@ export async function whyOrderRefused(call: readonly string[], caller: Caller): 
   if (unit !== undefined) return describeLaterUnleased(orderOf(unit));
   const client = isUsersOrder(call) ? "systemctl --user" : makesLastingUnit(call) ? "systemd-run" : null;
   return client && describeLaterUnleased(handOver(client, ITS_STOP_ENDS_ALL));
-}
-
-/** Runs the start of a unit without a process. Throws if that has given an order, however it has ended. */
-export async function refusingOrders<T>(
-  { cgroups, tag }: { readonly cgroups: readonly string[]; readonly tag: number },
-  start: () => Promise<T>,
-): Promise<T> {
-  const [calls, over] = [new Map<string, readonly string[]>(), new AbortController()];
-  const caller = { own: [], since: monotonicNow() };
-  const listener = ({ words }: Call): void => void calls.set(words.join(" "), words);
-  const watch = { tag, youth: 0, until: Number.POSITIVE_INFINITY, listener };
-  await Promise.all(cgroups.map((cgroup) => watchCalls(cgroup, watch, over.signal)));
-  return start().finally(async () => {
-    // The watcher's last line may be unread.
-    await nextTurn();
-    over.abort();
-    for (const call of calls.values()) {
-      const why = await whyOrderRefused(call, caller);
-      if (why !== null) throw unguarded(why);
-    }
-  });
 }

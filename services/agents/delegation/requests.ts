@@ -179,7 +179,7 @@ export interface Requester extends Pick<Trial, "name" | "cgroup" | "runtimeDirec
 }
 
 /** The runs that are older than `beganAt`, by the boot-time clock. */
-async function runsBefore(beganAt: Millis): Promise<UnitRuns> {
+export async function runsBefore(beganAt: Millis): Promise<UnitRuns> {
   const [all, since] = [unitRuns(), monotonicNow() - (bootNow() - beganAt)];
   const states = all.size === 0 ? null : await plainStates([...all.keys()]);
   return new Map([...all].filter(([unit]) => (states?.get(unit)?.startedAt ?? 0) < since));

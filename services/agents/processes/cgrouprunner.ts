@@ -12,7 +12,7 @@ import { reopen } from "../activators.ts";
 import { createCgroup, isPopulated, killAll } from "../cgroup.ts";
 import { bootUnitsOfStart, tryBootUnits } from "../delegation/boottrial.ts";
 import { type Monitors, refusingPath } from "../delegation/command.ts";
-import { refusingOrders } from "../delegation/orders.ts";
+import { hasNotedCalls, refusingOrders } from "../delegation/unitorders.ts";
 import { EscapeWatch } from "../escapewatch.ts";
 import { isAlive, type MainProcess, recallMain } from "../exec.ts";
 import { FOR_GUARD, groupOf, marksOf } from "../files.ts";
@@ -177,20 +177,15 @@ export class CgroupRunner implements ServiceRunner {
       if (left !== null && this.#endings.hasLapsed(spec.name)) throw new NotAdopted();
       if (spec.type === "unit") {
         // What a unit without a process starts, its stop command ends (G8).
-        const isWatched = state?.endsBy === undefined;
+        const isResumed = left !== null && hasNotedCalls(this.#options.runtimeDirectory, spec.name);
+        const isWatched = state?.endsBy === undefined && !isResumed;
         if (isWatched && left === null) return await this.#runWatchedUnit(spec, deadline, service);
-        if (left === null) {
-          const member = { cgroup, cgroups, tag: tagOf(this.#options.runtimeDirectory, spec.name) };
-          const start = () => bootUnitsOfStart(member, () => this.#runUnit(spec, deadline, service, false));
-          service.bootUnits = await (spec.mayNotOrder ? refusingOrders(member, start) : start());
-          return;
-        }
-        if (isWatched)
-          void this.#watches.delegation(spec, service, true).then(
-            (watch) => (service.over ? watch.end() : null),
-            (error) => this.#options.onTrouble(spec.name, `its calls are not watched: ${messageOf(error)}`),
-          );
-        return await this.#runUnit(spec, deadline, service, left !== null);
+        if (!isWatched) return await this.#runProcessless(spec, deadline, service, left !== null);
+        void this.#watches.delegation(spec, service, true).then(
+          (watch) => (service.over ? watch.end() : null),
+          (error) => this.#options.onTrouble(spec.name, `its calls are not watched: ${messageOf(error)}`),
+        );
+        return await this.#runUnit(spec, deadline, service, true);
       }
       const output = await opening!;
       if (left?.main != null && isAlive(left.main) && this.#places.hasProcesses(spec.name)) {
@@ -272,6 +267,32 @@ export class CgroupRunner implements ServiceRunner {
     isStarted = true;
   }
 
+  async #runProcessless(
+    spec: UnitSpec,
+    granted: Millis,
+    service: RunningService,
+    adopted: boolean,
+  ): Promise<void> {
+    const { name } = spec;
+    const { runtimeDirectory, onTrouble } = this.#options;
+    const cgroups = this.#places.cgroups(name);
+    const member = {
+      name,
+      runtimeDirectory,
+      cgroup: cgroups[0],
+      cgroups,
+      tag: tagOf(runtimeDirectory, name),
+    };
+    const run = () => this.#runUnit(spec, granted, service, adopted);
+    async function start(): Promise<void> {
+      if (adopted) await run();
+      else service.bootUnits = await bootUnitsOfStart(member, run);
+    }
+    if (!spec.mayNotOrder || (adopted && !existsSync(this.#places.files(name).starting))) return start();
+    const warn = (text: string): void => onTrouble(name, text);
+    return refusingOrders({ ...member, warn, timeout: spec.startTimeout, isResumed: adopted }, start);
+  }
+
   async #runUnit(spec: UnitSpec, granted: Millis, service: RunningService, adopted: boolean): Promise<void> {
     const { name, unit } = spec;
     const { starting } = this.#places.files(name);
@@ -283,7 +304,7 @@ export class CgroupRunner implements ServiceRunner {
         throw new LeaseholdError("service", `${name} was not started: its deadline has passed`);
       }
       await reopen(service.triggers ?? []).catch(() => {}); // the unit's own start tells whether it needs them
-      writeFileSync(starting, "", { mode: 0o600 });
+      writeFileSync(starting, "", { mode: 0o600, flag: adopted ? "a" : "w" });
       const timeoutAt = this.#options.now() + spec.startTimeout;
       const state = await startUnit(unit, spec.startTimeout).catch(async (error: unknown) => {
         // A stop or a shutdown may have cancelled the job. What has come up by then ends in order.

@@ -14,12 +14,13 @@ async function withoutWord(start: string, status: string = MARKING[2]) {
   return { spec: { ...spec, mayNotOrder: true, monitor: { ...spec.monitor, every: 500 } } };
 }
 
-afterEach(() => machine.tryRun(["rm", "-f", "/run/on", "/run/now"]));
+afterEach(() => machine.tryRun(["sh", "-c", "rm -f /run/on /run/now; systemctl disable --runtime demo"]));
 
 for (const [what, start, reason] of [
   ["starts a disabled unit", CALLS, ORDERS_DEMO],
   ["starts it and then fails", `${CALLS}; exit 1`, ORDERS_DEMO],
   ["enables it first", `${SYSTEMCTL} enable --now demo; ${CALLS}`, ORDERS_DEMO],
+  ["enables it until the reboot", thrice("systemctl enable --runtime --now demo"), ORDERS_DEMO],
   ["enables it by its path", thrice("systemctl enable --now /etc/systemd/system/demo.service"), ORDERS_DEMO],
   ["waits for a unit that it makes", thrice("systemd-run --wait sleep 0.3"), /"systemd-run"/],
 ] as const)
@@ -96,6 +97,8 @@ test("G14: apply asks for the word if the text of such a script shows an order",
   await machine.run(["systemctl", "enable", "demo"]);
   await sleep(100);
   assert.equal(await faultOf("systemctl start demo"), null);
+  await machine.run(["sh", "-c", "systemctl disable demo; systemctl enable --runtime demo; sleep 0.1"]);
+  assert.match(String(await faultOf("systemctl start demo")), /start demo\.service/, "no boot starts it");
 });
 
 test("an init script may have systemd start the unit of its package, unless the site has changed it", async () => {
@@ -114,26 +117,48 @@ test("an init script may have systemd start the unit of its package, unless the 
   assert.match(String((await driver.ask("start", order)).value), /start thing\.service/);
 });
 
+const WRAP = { type: "unit", name: NAME, unit: "wrap.service", startTimeout: 20_000, isHard: true };
+
+async function install(start: string): Promise<void> {
+  const stop = "ExecStopPost=true";
+  await machine.write(
+    "/etc/systemd/system/wrap.service",
+    `[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=${start}\n${stop}\n`,
+  );
+  await machine.run(["systemctl", "daemon-reload"]);
+}
+
 test("G14: a unit without a process needs the word too, for a call in its text or in a program", async () => {
   const driver = newDriver();
-  async function install(start: string): Promise<void> {
-    const stop = "ExecStopPost=true";
-    await machine.write(
-      "/etc/systemd/system/wrap.service",
-      `[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=${start}\n${stop}\n`,
-    );
-    await machine.run(["systemctl", "daemon-reload"]);
-  }
   await install("systemctl start demo");
   const asked = { member: "{unit: wrap.service}", unit: "wrap.service", hard: true };
   assert.match(String((await driver.ask("task-fault", asked)).value), /start demo\.service, .*add --force/);
   await machine.write("/run/hides", `system q(${CALLS})`);
   await install("perl /run/hides");
-  const spec = { type: "unit", name: NAME, unit: "wrap.service", startTimeout: 20_000, isHard: true };
   assert.match(
-    String((await driver.ask("start", { spec: { ...spec, mayNotOrder: true } })).value),
+    String((await driver.ask("start", { spec: { ...WRAP, mayNotOrder: true } })).value),
     ORDERS_DEMO,
   );
   assert.equal((await driver.ask("stop")).value, null);
-  assert.equal((await driver.ask("start", { spec })).value, null);
+  assert.equal(await property("ActiveState"), "inactive");
+  assert.equal((await driver.ask("start", { spec: WRAP })).value, null);
+});
+
+test("G14: the next daemon refuses such a unit for an order that the last one has seen", async () => {
+  await machine.write(
+    "/run/hides",
+    `system q(${CALLS}; : >/run/now; until [ -e /run/on ]; do sleep 0.1; done)`,
+  );
+  await install("perl /run/hides");
+  const order = { spec: { ...WRAP, mayNotOrder: true } };
+  void newDriver().ask("start", order);
+  await until("the order", () => has("/run/now"));
+  await machine.tryRun(["pkill", "-KILL", "-f", "unitdriver"]);
+  const next = newDriver();
+  assert.deepEqual((await next.ask("running")).value, [NAME]);
+  const adopted = next.ask("start", { ...order, adopt: true });
+  await sleep(2000);
+  await machine.write("/run/on", "");
+  assert.match(String((await adopted).value), ORDERS_DEMO);
+  assert.equal(await property("ActiveState"), "inactive");
 });
