@@ -84,7 +84,7 @@ export function asksFor(
 
 /** Tools start these on any machine, as `mount.nfs` and `mdadm` do, and none serves a group's clients by itself. */
 export const HELPER =
-  /^(rpc-|nfs-(idmapd|mountd|utils)|nfsdcld|mdmon@|mdadm-|lvm2?-|dm-event|systemd-(?!nspawn)|user-runtime-dir@)/;
+  /^(rpc-(statd|gssd|svcgssd)|nfs-(idmapd|mountd|utils)|nfsdcld|mdmon@|mdadm-|lvm2?-|dm-event|systemd-(?!nspawn)|user-runtime-dir@)/;
 
 export const isOfSystem = (unit: string, state: UnitState): boolean =>
   /^(systemd-(?!\w+spawn@)|dbus[-.]|polkit\.)/.test(unit) && !state.isSites;

@@ -146,16 +146,26 @@ const wallTimeOf = (time: Millis): number => Date.now() - monotonicNow() + time;
 export const unitsEnabledSince = async (from: Millis): Promise<string[]> =>
   (await linksSince(wallTimeOf(from), UNITS)).map(unitOf);
 
-/** The units with a link that is older than `from` and outlasts a reboot, and those with any other link. */
-export async function linkedUnits(from: Millis): Promise<Record<"lasting" | "passing", string[]>> {
-  const [all, older, ofSystem] = await Promise.all([
+export interface Link {
+  /** The unit that wants the other. */
+  readonly owner: string;
+  readonly unit: string;
+  /** It was there before the given time, and outlasts a reboot. */
+  readonly lasts: boolean;
+}
+
+export async function allLinks(from: Millis): Promise<Link[]> {
+  const [ofSite, older, ofSystem] = await Promise.all([
     linksIn([UNITS, UNTIL_REBOOT], RUNLEVELS),
     linksSince(wallTimeOf(from), UNITS, { areOlder: true }),
     linksIn(OF_SYSTEM),
   ]);
-  const lasting = older.filter((link) => !link.startsWith(UNTIL_REBOOT));
-  const passing = all.filter((link) => !lasting.includes(link));
-  return { lasting: [...lasting, ...ofSystem].map(unitOf), passing: passing.map(unitOf) };
+  const lasting = new Set([...older.filter((link) => !link.startsWith(UNTIL_REBOOT)), ...ofSystem]);
+  return [...ofSite, ...ofSystem].map((link) => ({
+    owner: isOfRunlevel(link) ? "multi-user.target" : ownerOf(link),
+    unit: unitOf(link),
+    lasts: lasting.has(link),
+  }));
 }
 
 /** Takes such links of these units away, and returns the units that the boot would have started. */

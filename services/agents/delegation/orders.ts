@@ -4,34 +4,65 @@
  */
 import type { Millis } from "../../../consensus/core/types.ts";
 import { hasOwnGuard } from "../reserved.ts";
-import { hasSystemd } from "../systemctl.ts";
+import { hasSystemd, systemctl } from "../systemctl.ts";
 import { monotonicNow, plainStates, type UnitState } from "../unit.ts";
-import { isOfBoot } from "../unitstate.ts";
+import { isOfBoot, listProperty, property } from "../unitstate.ts";
 import { makesLastingUnit, namesToStart, unitsStartedBy } from "./askedunits.ts";
 import { HELPER, isOfSystem } from "./begununits.ts";
-import { linkedUnits } from "./enabledunits.ts";
+import { allLinks, disableSince, type Link } from "./enabledunits.ts";
 import { describeLaterUnleased, handOver, handOvers, type Unleased } from "./unleased.ts";
 import { isUsersOrder } from "./userunits.ts";
-import { bootStartersOf } from "./wrappedunits.ts";
 
 const ITS_STOP_ENDS_ALL = "its stop ends all that follows from that call";
+
+/** It stands for other units on each node. */
+const isPattern = (name: string): boolean => /[*?[]/.test(name);
 
 const stemOf = (unit: string): string => unit.replace(/(@.*)?\.service$/, "");
 
 const isAsPackaged = ({ isSites, dropIns = [] }: UnitState): boolean =>
   !isSites && dropIns.every((path) => /^(\/usr)?\/lib\/|leasehold[^/]*$/.test(path));
 
-/** A link from `since` on may be the member's own, which the node takes away. */
-async function startsAtEachBoot(unit: string, since: Millis): Promise<boolean> {
-  const starters = await bootStartersOf(unit);
-  if (starters.length === 0) return false;
-  const [{ lasting, passing }, states] = await Promise.all([linkedUnits(since), plainStates(starters)]);
-  // Without any link, it is wanted in the text of a target.
-  return [...states].some(
-    ([each, { file }]) =>
-      lasting.includes(each) || (/^(static|generated)$/.test(file) && !passing.includes(each)),
-  );
+const BY_LINK = ["WantedBy", "RequiredBy", "UpheldBy"];
+const BY_TEXT = ["BoundBy", "TriggeredBy", "OnSuccessOf"];
+
+/** systemd also lists a link that the member has made, even after the node has taken it away. */
+async function startsAtEachBoot(
+  name: string,
+  links: readonly Link[],
+  below: readonly string[] = [],
+): Promise<boolean> {
+  const text = await systemctl([
+    "show",
+    `--property=Id,Names,UnitFileState,${BY_LINK},${BY_TEXT}`,
+    "--",
+    name,
+  ]);
+  const unit = property("Id", text);
+  if (hasOwnGuard(unit)) return false;
+  const names = listProperty(text, "Names");
+  const own = links.filter((link) => names.includes(link.unit));
+  async function lastsFor(owner: string): Promise<boolean> {
+    if (own.some((link) => link.lasts && (link.owner === owner || isOfBoot(link.owner)))) return true;
+    if (own.some((link) => link.owner === owner)) return false;
+    if (/^(static|generated)$/.test(property("UnitFileState", text))) return true;
+    const written = await systemctl(["cat", "--", owner]).catch(() => "");
+    return names.some((each) => written.includes(each.replace(/@.*/, "@")));
+  }
+  for (const owner of listProperty(text, ...BY_LINK, ...BY_TEXT).filter((each) => !below.includes(each))) {
+    if (!listProperty(text, ...BY_TEXT).includes(owner) && !(await lastsFor(owner))) continue;
+    if (isOfBoot(owner) || (await startsAtEachBoot(owner, links, [...below, unit]))) return true;
+  }
+  return false;
 }
+
+/** A target of the boot also starts what has been linked to it since. */
+const newlyWantedBy = (targets: readonly string[], links: readonly Link[]): string[] =>
+  links.flatMap(({ owner, unit, lasts }) =>
+    !lasts && targets.some((each) => each === owner || /^(default|graphical|multi-user)\.target$/.test(each))
+      ? unit
+      : [],
+  );
 
 export interface Caller {
   /** The units of its package, without `.service`. The node reserves them, and stops them with it (R15). */
@@ -42,15 +73,18 @@ export interface Caller {
 
 /** Throws if systemd does not answer. */
 async function orderedAmong(names: readonly string[], { own, since }: Caller): Promise<string[]> {
-  // A pattern stands for other units on each node.
-  const ordered = names.filter((name) => /[*?[]/.test(name));
-  const plain = names.filter((name) => !ordered.includes(name));
+  const ordered = names.filter(isPattern);
+  const links = names.length === 0 ? [] : await allLinks(since);
+  const plain = [
+    ...names.filter((name) => !ordered.includes(name)),
+    ...newlyWantedBy(names.filter(isOfBoot), links),
+  ];
   for (const [name, state] of plain.length === 0 ? [] : await plainStates(plain)) {
     const [unit = name] = state.names;
     const startsNothing = !state.loaded && state.active === "inactive";
     if (startsNothing || isOfBoot(unit) || hasOwnGuard(unit) || isOfSystem(unit, state)) continue;
     const isKnown = isAsPackaged(state) && (own.includes(stemOf(unit)) || HELPER.test(unit));
-    if (!isKnown && !(await startsAtEachBoot(unit, since))) ordered.push(unit);
+    if (!isKnown && !(await startsAtEachBoot(unit, links))) ordered.push(unit);
   }
   return ordered;
 }
@@ -71,10 +105,19 @@ export async function ordersIn(steps: readonly string[], own: readonly string[])
   return [...units.map(orderOf), ...ofNewUnits].map((each) => ({ ...each, isOrder: true }));
 }
 
-/** Why a member is refused for this call; or null. Throws if systemd does not answer. */
-export async function whyOrderRefused(call: readonly string[], caller: Caller): Promise<string | null> {
-  const [unit] = await orderedAmong(namesToStart(call), caller);
-  if (unit !== undefined) return describeLaterUnleased(orderOf(unit));
+export interface Order {
+  /** Why the member is refused. */
+  readonly why: string;
+  /** Those that are known by name. */
+  readonly units: readonly string[];
+}
+
+/** Null if the call is no order. A link that would hide it next time is removed. Throws if systemd does not answer. */
+export async function orderIn(call: readonly string[], caller: Caller): Promise<Order | null> {
+  const ordered = await orderedAmong(namesToStart(call), caller);
+  const units = ordered.filter((unit) => !isPattern(unit));
+  await disableSince(units, caller.since).catch(() => []);
+  if (ordered[0] !== undefined) return { why: describeLaterUnleased(orderOf(ordered[0])), units };
   const client = isUsersOrder(call) ? "systemctl --user" : makesLastingUnit(call) ? "systemd-run" : null;
-  return client && describeLaterUnleased(handOver(client, ITS_STOP_ENDS_ALL));
+  return client && { why: describeLaterUnleased(handOver(client, ITS_STOP_ENDS_ALL)), units };
 }

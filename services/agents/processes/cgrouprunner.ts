@@ -290,7 +290,10 @@ export class CgroupRunner implements ServiceRunner {
     }
     if (!spec.mayNotOrder || (adopted && !existsSync(this.#places.files(name).starting))) return start();
     const warn = (text: string): void => onTrouble(name, text);
-    return refusingOrders({ ...member, warn, timeout: spec.startTimeout, isResumed: adopted }, start);
+    const refuse = (why: string): void =>
+      this.#report(name, service, unguarded(why).message, false, "unguarded");
+    const watch = { startTimeout: spec.startTimeout, isResumed: adopted, over: service.ending.signal };
+    return refusingOrders({ ...member, ...watch, warn, refuse }, start);
   }
 
   async #runUnit(spec: UnitSpec, granted: Millis, service: RunningService, adopted: boolean): Promise<void> {

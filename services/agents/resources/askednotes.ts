@@ -6,7 +6,7 @@ import { isStorage } from "../../disknames.ts";
 import type { ResourceSpec } from "../../port.ts";
 import { unitsStartedBy } from "../delegation/askedunits.ts";
 import type { Asked } from "../delegation/leftunits.ts";
-import { whyOrderRefused } from "../delegation/orders.ts";
+import { orderIn } from "../delegation/orders.ts";
 import { isNoting, type Request, type Requester, resumeRequests } from "../delegation/requests.ts";
 import { callsOfStart } from "../delegation/wrappedunits.ts";
 import { hasSystemd } from "../systemctl.ts";
@@ -64,13 +64,16 @@ export function unitsOnlyOf(records: ResourceRecords, name: string): Asked {
 
 /** Notes why the resource is refused, if that call needs the operator's word. */
 async function judge(deps: NoteDeps, name: string, call: Request, isOfMonitor: boolean): Promise<void> {
-  const { spec, refusal, openRequests } = deps.records.get(name) ?? {};
-  if (!spec?.mayNotOrder || !givesOwnOrders(spec) || refusal !== undefined) return;
+  const { spec, openRequests } = deps.records.get(name) ?? {};
+  if (!spec?.mayNotOrder || !givesOwnOrders(spec)) return;
   const linkedAt = isOfMonitor ? call.begunAt - LINK_MS : (openRequests?.beganAt ?? call.begunAt);
   const since = monotonicNow() - bootNow() + linkedAt;
-  const why = await whyOrderRefused(call.words, { own: packageUnitsOf(spec), since });
-  if (why === null) return;
-  amend(deps.records, name, (record) => ({ refusal: record.refusal ?? why }));
+  const order = await orderIn(call.words, { own: packageUnitsOf(spec), since });
+  if (order === null) return;
+  amend(deps.records, name, (record) => ({
+    refusal: record.refusal ?? order.why,
+    ...together(record, { askedUnits: order.units }),
+  }));
   deps.onRefusal(name);
 }
 

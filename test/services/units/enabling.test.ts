@@ -382,8 +382,12 @@ test("G14: a stop neither withdraws that unit, nor hides one that was not told y
 });
 
 test("G14: so is a package's unit that cannot be enabled, unless it is a known helper", async () => {
-  const units = ["vendor", "rpc-helper"];
-  const needs = { vendor: "Wants=sidecar.service", "rpc-helper": "", sidecar: "Requires=vendor.service" };
+  const units = ["vendor", "rpc-statd-helper"];
+  const needs = {
+    vendor: "Wants=sidecar.service",
+    "rpc-statd-helper": "",
+    sidecar: "Requires=vendor.service",
+  };
   for (const [unit, line] of Object.entries(needs))
     await machine.write(
       `/usr/lib/systemd/system/${unit}.service`,

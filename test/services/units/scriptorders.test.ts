@@ -21,6 +21,11 @@ for (const [what, start, reason] of [
   ["starts it and then fails", `${CALLS}; exit 1`, ORDERS_DEMO],
   ["enables it first", `${SYSTEMCTL} enable --now demo; ${CALLS}`, ORDERS_DEMO],
   ["enables it until the reboot", thrice("systemctl enable --runtime --now demo"), ORDERS_DEMO],
+  [
+    "links it to a target of the boot, and starts that",
+    `cd /etc/systemd/system; ln -s ../demo.service multi-user.target.wants; systemctl daemon-reload; ${thrice("systemctl start multi-user.target")}`,
+    ORDERS_DEMO,
+  ],
   ["enables it by its path", thrice("systemctl enable --now /etc/systemd/system/demo.service"), ORDERS_DEMO],
   ["waits for a unit that it makes", thrice("systemd-run --wait sleep 0.3"), /"systemd-run"/],
 ] as const)
@@ -97,7 +102,17 @@ test("G14: apply asks for the word if the text of such a script shows an order",
   await machine.run(["systemctl", "enable", "demo"]);
   await sleep(100);
   assert.equal(await faultOf("systemctl start demo"), null);
-  await machine.run(["sh", "-c", "systemctl disable demo; systemctl enable --runtime demo; sleep 0.1"]);
+  await machine.write(
+    "/etc/systemd/system/site.target",
+    "[Unit]\nWants=demo.service\n[Install]\nWantedBy=multi-user.target\n",
+  );
+  await machine.run(["sh", "-c", "systemctl disable demo; systemctl enable site.target; sleep 0.1"]);
+  assert.equal(await faultOf("systemctl start demo"), null, "the boot starts it through a target");
+  await machine.run([
+    "sh",
+    "-c",
+    "systemctl disable site.target; systemctl enable --runtime demo; sleep 0.1",
+  ]);
   assert.match(String(await faultOf("systemctl start demo")), /start demo\.service/, "no boot starts it");
 });
 
@@ -142,6 +157,18 @@ test("G14: a unit without a process needs the word too, for a call in its text o
   assert.equal((await driver.ask("stop")).value, null);
   assert.equal(await property("ActiveState"), "inactive");
   assert.equal((await driver.ask("start", { spec: WRAP })).value, null);
+});
+
+test("G14: such a unit is refused too if its start leaves a daemon that gives the order", async () => {
+  await machine.write("/run/hides", `fork or system q(until [ -e /run/now ]; do sleep 0.1; done; ${CALLS})`);
+  await install("perl /run/hides");
+  const driver = newDriver();
+  assert.equal((await driver.ask("start", { spec: { ...WRAP, mayNotOrder: true } })).value, null);
+  await machine.write("/run/now", "");
+  await until("the refusal", () => driver.exits.length > 0);
+  assert.match(driver.exits[0]!.why, ORDERS_DEMO);
+  assert.equal(driver.exits[0]!.cause, "unguarded");
+  await until("the end of its order", async () => (await property("ActiveState")) === "inactive");
 });
 
 test("G14: the next daemon refuses such a unit for an order that the last one has seen", async () => {
