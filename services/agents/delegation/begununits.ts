@@ -82,7 +82,7 @@ export function asksFor(
   return words.includes("systemd-run") && marks.some((mark) => words.includes(mark));
 }
 
-/** Tools start these on any machine, as `mount.nfs` and `mdadm` do, and none serves a group's clients by itself. */
+/** Tools start these on any machine, as `mount.nfs` and `mdadm` do, and none serves clients by itself. */
 export const HELPER =
   /^(rpc-(statd|gssd|svcgssd)|nfs-(idmapd|mountd|utils)|nfsdcld|mdmon@|mdadm-|lvm2?-|dm-event|systemd-(?!nspawn)|user-runtime-dir@)/;
 

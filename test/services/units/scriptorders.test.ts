@@ -23,7 +23,8 @@ for (const [what, start, reason] of [
   ["enables it until the reboot", thrice("systemctl enable --runtime --now demo"), ORDERS_DEMO],
   [
     "links it to a target of the boot, and starts that",
-    `cd /etc/systemd/system; ln -s ../demo.service multi-user.target.wants; systemctl daemon-reload; ${thrice("systemctl start multi-user.target")}`,
+    `cd /etc/systemd/system; ln -s ../demo.service multi-user.target.wants; systemctl daemon-reload; ` +
+      thrice("systemctl start multi-user.target"),
     ORDERS_DEMO,
   ],
   ["enables it by its path", thrice("systemctl enable --now /etc/systemd/system/demo.service"), ORDERS_DEMO],
