@@ -83,8 +83,12 @@ export function asksFor(
 }
 
 /** Tools start these on any machine, as `mount.nfs` and `mdadm` do, and none serves clients by itself. */
-export const HELPER =
-  /^(rpc-(statd|gssd|svcgssd)|nfs-(idmapd|mountd|utils)|nfsdcld|mdmon@|mdadm-|lvm2?-|dm-event|systemd-(?!nspawn)|user-runtime-dir@)/;
+const HELPERS = [
+  /^(rpc-(statd|gssd|svcgssd)|nfs-(idmapd|mountd|utils)|nfsdcld)/,
+  /^(mdmon@|mdadm-|lvm2?-|dm-event)/,
+  /^(systemd-(?!nspawn)|user-runtime-dir@)/,
+];
+export const isHelper = (unit: string): boolean => HELPERS.some((pattern) => pattern.test(unit));
 
 export const isOfSystem = (unit: string, state: UnitState): boolean =>
   /^(systemd-(?!\w+spawn@)|dbus[-.]|polkit\.)/.test(unit) && !state.isSites;

@@ -8,7 +8,7 @@ import { hasSystemd, systemctl } from "../systemctl.ts";
 import { monotonicNow, plainStates, type UnitState } from "../unit.ts";
 import { isOfBoot, listProperty, property } from "../unitstate.ts";
 import { makesLastingUnit, namesToStart, unitsStartedBy } from "./askedunits.ts";
-import { HELPER, isOfSystem } from "./begununits.ts";
+import { isHelper, isOfSystem } from "./begununits.ts";
 import { allLinks, disableSince, type Link } from "./enabledunits.ts";
 import { describeLaterUnleased, handOver, handOvers, type Unleased } from "./unleased.ts";
 import { isUsersOrder } from "./userunits.ts";
@@ -83,7 +83,7 @@ async function orderedAmong(names: readonly string[], { own, since }: Caller): P
     const [unit = name] = state.names;
     const startsNothing = !state.loaded && state.active === "inactive";
     if (startsNothing || isOfBoot(unit) || hasOwnGuard(unit) || isOfSystem(unit, state)) continue;
-    const isKnown = isAsPackaged(state) && (own.includes(stemOf(unit)) || HELPER.test(unit));
+    const isKnown = isAsPackaged(state) && (own.includes(stemOf(unit)) || isHelper(unit));
     if (!isKnown && !(await startsAtEachBoot(unit, links))) ordered.push(unit);
   }
   return ordered;

@@ -11,7 +11,7 @@ import { hasOwnGuard } from "../reserved.ts";
 import { hasSystemd } from "../systemctl.ts";
 import { attempt } from "../tags.ts";
 import { plainStates, type UnitState } from "../unit.ts";
-import { HELPER, unitRuns } from "./begununits.ts";
+import { isHelper, unitRuns } from "./begununits.ts";
 import { ask } from "./engines.ts";
 import { usersOf } from "./leftunits.ts";
 import { isLasting, startedUnitsIn, straysAmong } from "./startedunits.ts";
@@ -130,7 +130,7 @@ export class ToldUnits {
       if (!unit.endsWith(".service") || left.includes(runs.get(names[0] ?? unit) ?? "")) continue;
       // Any other user may run only because of this unit, as its socket does.
       const isNeeded = (await usersOf(unit)).some(hasOwnGuard);
-      if (isNeeded || (HELPER.test(unit) && !isSites) || (await startersOf([unit])).length > 0) continue;
+      if (isNeeded || (isHelper(unit) && !isSites) || (await startersOf([unit])).length > 0) continue;
       if (!(await lingers(unit)) && (await isLasting(unit))) strays.push(unit);
     }
     return strays;
