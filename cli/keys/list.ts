@@ -23,7 +23,10 @@ export const neverListed = ({ name, may }: ListedKey): boolean =>
 export async function fetchKeys(where: Where): Promise<readonly ListedKey[]> {
   let keys: readonly ListedKey[] = [];
   await withCluster(where, async (cluster) => {
-    ({ keys } = await cluster.listKeys());
+    const list = await cluster.listKeys();
+    // A removal retires the name, and leaves what the ledger has listed for it.
+    const retired = list.retired.map((node) => OF_NODE + node);
+    keys = list.keys.map((key) => (retired.includes(key.name) ? { ...key, serials: [] } : key));
   });
   return keys.toSorted((a, b) => (a.name < b.name ? -1 : 1));
 }

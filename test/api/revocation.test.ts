@@ -205,3 +205,9 @@ test("a key of `init` is replaced by a renewal and --older", async () => {
   await assert.rejects(ask(leaked), forbidden(/revoked/));
   await ask(keyIn("first"));
 });
+
+test("K4: `keys list` calls no key of a removed node valid", async () => {
+  const listed = { name: "node:gone", may: [], serials: ["0A"], onlyThese: false, by: "test", at: 0 };
+  const view = Object.assign(new FixedView(), { listKeys: () => ({ keys: [listed], retired: ["gone"] }) });
+  assert.match(await offline(`list --socket ${(await serve(view)).socket}`), /^node:gone +revoked /m);
+});
