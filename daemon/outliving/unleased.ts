@@ -22,6 +22,7 @@ import {
 import { givesOwnOrders } from "../../services/agents/resources/kinds.ts";
 import { packageUnitsOf } from "../../services/agents/resources/packageunit.ts";
 import type { UnitState } from "../../services/agents/unit.ts";
+import { endingByStop } from "../../services/agents/unitstate.ts";
 import { checkCommandOf, pathOf, startCallsOf } from "./calls.ts";
 import { reliesOnGuard, type UnitStates, unitsOf, workOf } from "./units.ts";
 
@@ -109,7 +110,7 @@ function mayHideOrders(
 ): boolean {
   const answersByStop =
     member.type === "unit"
-      ? states.some((each) => each.get(member.unit)?.endsBy !== undefined)
+      ? states.flatMap((each) => each.get(member.unit) ?? []).flatMap(endingByStop).length > 0
       : member.type === "resource" && givesOwnOrders(member);
   return answersByStop && (failing?.includes(name) === true || withGuests?.includes(member) === true);
 }

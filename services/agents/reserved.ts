@@ -35,6 +35,8 @@ export interface Reservation {
   readonly times: { readonly start: Millis; readonly stop: Millis } | null;
   /** No takeover relies on its guard. */
   readonly hasHardProofs?: boolean;
+  /** An operator has allowed its orders (G14). */
+  readonly mayOrder?: true;
   /** Where the earlier members of its group mount, except from the network. */
   readonly mounts?: readonly string[];
   /** A part that a trigger starts. It may be a long task, so it keeps its timeouts and nothing waits for it. */
@@ -202,6 +204,10 @@ export class Reservations {
     const all = state === undefined ? [] : [state, ...state.parts.values()];
     if (wanted.hasHardProofs && all.some(({ cleanup }) => cleanup)) writeFileSync(cleansUp, "");
     else rmSync(cleansUp, { force: true });
+  }
+
+  mayOrder(unit: string): boolean {
+    return this.#wanted.get(unit)?.mayOrder === true;
   }
 
   hasHardProofs(unit: string): boolean {

@@ -413,3 +413,7 @@ const TAKEN = new RegExp(
 
 /** The name of a unit's folder. */
 const folderOf = (unit: string): string => (TAKEN.test(unit) ? `_${unit}` : unit);
+
+/** The unit and its parts, as far as they have no process and answer by a stop command (G8). */
+export const endingByStop = (state: UnitState): UnitState[] =>
+  [state, ...state.parts.values()].filter(({ endsBy }) => endsBy !== undefined);

@@ -16,6 +16,7 @@ import { withOutlivingChecks } from "../../daemon/outliving/check.ts";
 import { withFirstMembers } from "../../daemon/outliving/firstdocument.ts";
 import { forcedIn, withGuardedMembers, withOlderMembers } from "../../daemon/outliving/guardedmembers.ts";
 import { withAllowedWork } from "../../daemon/outliving/unleased.ts";
+import type { UnitState } from "../../services/agents/unit.ts";
 import { documentOf, verdictOf, yamlWith } from "../services/resources/documents.ts";
 
 function applied(members: string, proofs: string, current: ClusterDocument | null) {
@@ -226,4 +227,20 @@ test("G14: --force allows a script's hidden orders only in a failing group, and 
   );
   const soft = await withAllowedWork(applied("{lsb: app}", "", null), null, { states: [], failing: [name] });
   assert.equal(soft.ok && soft.document.groups[0]!.allowed, undefined);
+});
+
+test("G14: --force allows the hidden orders of a part without a process too", async () => {
+  const listed = applied("{unit: app.service}", "proofs: hard", null);
+  async function isJudged(part: Partial<UnitState>): Promise<boolean> {
+    const state = { parts: new Map([["prepare.service", part]]), unleasedCalls: [] } as unknown as UnitState;
+    const forced = {
+      states: [new Map([["app.service", state]])],
+      failing: [listed.document.groups[0]!.name],
+    };
+    const verdict = await withAllowedWork(listed, null, forced);
+    assert.ok(verdict.ok);
+    const [group] = verdict.document.groups;
+    return mayNotOrder(group!, group!.members.at(-1)!.name);
+  }
+  assert.deepEqual([await isJudged({}), await isJudged({ endsBy: "ExecStopPost" })], [true, false]);
 });

@@ -16,7 +16,7 @@ const UNDONE_MS: Millis = 1000;
 const ENDING_MS: Millis = 3000;
 
 interface Member {
-  readonly cgroup: string;
+  readonly cgroups: readonly string[];
   readonly tag: number;
 }
 
@@ -37,11 +37,8 @@ async function ofBootAmong(units: readonly string[]): Promise<string[]> {
 export async function bootUnitsOfStart(member: Member, start: () => Promise<void>): Promise<string[]> {
   const [calls, over] = [[] as string[], new AbortController()];
   const listener = ({ words }: Call): void => void calls.push(words.join(" "));
-  await watchCalls(
-    member.cgroup,
-    { tag: member.tag, youth: 0, until: Number.POSITIVE_INFINITY, listener },
-    over.signal,
-  );
+  const watch = { tag: member.tag, youth: 0, until: Number.POSITIVE_INFINITY, listener };
+  await Promise.all(member.cgroups.map((cgroup) => watchCalls(cgroup, watch, over.signal)));
   const [before, startedAt] = [unitRuns(), monotonicNow()];
   await start().finally(() => over.abort());
   async function suspects(): Promise<string[]> {

@@ -13,6 +13,9 @@ import { allLinks, disableSince, type Link } from "./enabledunits.ts";
 import { describeLaterUnleased, handOver, handOvers, type Unleased } from "./unleased.ts";
 import { isUsersOrder } from "./userunits.ts";
 
+/** A monitor or a reload may make a link to the boot this long before it starts that unit. */
+export const LINK_MS: Millis = 10_000;
+
 const ITS_STOP_ENDS_ALL = "its stop ends all that follows from that call";
 
 /** It stands for other units on each node. */

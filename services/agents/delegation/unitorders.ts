@@ -1,4 +1,4 @@
-/** Refuses a unit without a process whose start gives an order, and ends what that order has started (G14). */
+/** Refuses a unit or part without a process that gives an order, and ends what that order has started (G14). */
 import { appendFileSync, existsSync, readFileSync } from "node:fs";
 import { setImmediate as nextTurn, setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
@@ -7,10 +7,11 @@ import { bootNow } from "../../../network/kernel/clock.ts";
 import { unguarded } from "../../resources.ts";
 import { filesOf } from "../files.ts";
 import { attempt } from "../tags.ts";
-import { monotonicNow } from "../unit.ts";
+import { monotonicNow, type UnitState } from "../unit.ts";
+import { beginningOf, type UnitRuns, unitRuns } from "./begununits.ts";
 import { type Call, watchCalls } from "./calls.ts";
 import { stopLeftUnits } from "./leftunits.ts";
-import { type Order, orderIn } from "./orders.ts";
+import { LINK_MS, type Order, orderIn } from "./orders.ts";
 import {
   type OpenRequests,
   type Request,
@@ -23,14 +24,13 @@ import {
 const RETRY_MS: Millis = 1000;
 
 export interface Starter extends Pick<Requester, "name" | "cgroup" | "runtimeDirectory" | "tag" | "warn"> {
-  readonly cgroups: readonly string[];
   readonly startTimeout: Millis;
   /** Aborted when the member's stop begins. */
   readonly over: AbortSignal;
-  /** For an order after the start. */
+  /** A revision may give the word while the member runs. */
+  mayOrder(): boolean;
+  /** For an order outside the node's own start. */
   refuse(why: string): void;
-  /** An earlier daemon has begun this start. */
-  readonly isResumed: boolean;
 }
 
 /** A start outlives its daemon, so the file that marks it gets a line for each call. */
@@ -39,11 +39,13 @@ function notedIn(file: string): OpenRequests[] {
   return lines.flatMap((line) => attempt<OpenRequests[]>(() => [JSON.parse(line)], []));
 }
 
-export const hasNotedCalls = (runtimeDirectory: string, name: string): boolean =>
-  notedIn(filesOf(runtimeDirectory, name).starting).length > 0;
-
-/** Spares what ran before the start. */
-async function endOrdered(member: Starter, order: Order, requests: OpenRequests): Promise<void> {
+/** Spares what ran before the start. Only `running` tells that of a unit which the order has restarted. */
+async function endOrdered(
+  member: Starter,
+  order: Order,
+  requests: OpenRequests,
+  running: UnitRuns,
+): Promise<void> {
   const [units, tasks] = [new Set(order.units), new Set<string>()];
   const requester: Requester = {
     ...member,
@@ -59,7 +61,10 @@ async function endOrdered(member: Starter, order: Order, requests: OpenRequests)
   await resumeRequests(requester, requests, { noted: [], spelt: [] }, AbortSignal.abort());
   await requestsNoted(member.name);
   const before = await runsBefore(requests.beganAt);
-  const asked = { units: [...units].filter((unit) => !before.has(unit)), tasks: [...tasks] };
+  const asked = {
+    units: [...units].filter((unit) => !before.has(unit) && !running.has(unit)),
+    tasks: [...tasks],
+  };
   await stopLeftUnits(member.runtimeDirectory, asked, member.startTimeout);
 }
 
@@ -73,45 +78,111 @@ async function orderAmong({ beganAt, calls }: OpenRequests): Promise<Order | nul
   return null;
 }
 
-/** Runs the start. Throws if that has given an order, however it has ended. Then watches a daemon that it has left. */
-export async function refusingOrders(member: Starter, start: () => Promise<void>): Promise<void> {
-  const { starting } = filesOf(member.runtimeDirectory, member.name);
-  const noted = member.isResumed ? notedIn(starting) : [];
-  const beganAt = noted[0]?.beganAt ?? bootNow();
-  const calls = new Map(noted.flatMap((each) => each.calls).map((call) => [call.words.join(" "), call]));
-  let hasStarted = false;
-  const until = beganAt + 2 * member.startTimeout;
-  function listener({ words, ids, begunAt, phase }: Call): void {
+/** The node's own start while it lasts, with its calls by their text. */
+interface OwnStart {
+  readonly beganAt: Millis;
+  readonly calls: Map<string, Request>;
+}
+
+export class OrderWatch {
+  readonly #member: Starter;
+  /** Whether each watched cgroup counts at every start, or only at the node's own. */
+  readonly #covered = new Map<string, boolean>();
+  /** By the text of the call, which a daemon may repeat without end. */
+  readonly #judging = new Map<string, Promise<void>>();
+  #ofStart: OwnStart | null = null;
+  /** All calls count until then. */
+  #until: Millis = 0;
+
+  constructor(member: Starter) {
+    this.#member = member;
+  }
+
+  /** Takes each newer state too, because a deployment may add a part. A job may do the work of others. */
+  async cover(state: UnitState): Promise<void> {
+    const { tag, startTimeout, over } = this.#member;
+    const units = [state, ...state.parts.values()].filter((each) => state.endsBy ?? each.endsBy);
+    await Promise.all(
+      units.map(async ({ cgroup, names, endsBy, isOnDemand }) => {
+        const atEachStart = endsBy !== undefined || !isOnDemand;
+        if (over.aborted || this.#covered.get(cgroup) === atEachStart) return;
+        this.#covered.set(cgroup, atEachStart);
+        const listener = (call: Call): void =>
+          this.#heard(names[0] ?? "", call, atEachStart && call.phase === "start");
+        const youth = atEachStart ? 2 * startTimeout : 0;
+        await watchCalls(cgroup, { tag, youth, until: this.#until, listener }, over);
+      }),
+    );
+  }
+
+  /** Runs the node's own start. Throws if that has given an order, however it has ended. */
+  async during(start: () => Promise<void>, state: UnitState | null, isAdopted: boolean): Promise<void> {
+    const { starting } = filesOf(this.#member.runtimeDirectory, this.#member.name);
+    if (isAdopted && !existsSync(starting)) return start();
+    const noted = isAdopted ? notedIn(starting) : [];
+    const beganAt = noted[0]?.beganAt ?? bootNow();
+    const calls = new Map(noted.flatMap((each) => each.calls).map((call) => [call.words.join(" "), call]));
+    const running = isAdopted ? new Map() : unitRuns();
+    this.#ofStart = { beganAt, calls };
+    this.#until = beganAt + 2 * this.#member.startTimeout;
+    if (state !== null) await this.cover(state);
+    return start().finally(async () => {
+      // The watcher's last line may be unread.
+      await nextTurn();
+      this.#ofStart = null;
+      const requests = { beganAt, calls: [...calls.values()] };
+      const order = await orderAmong(requests);
+      if (order === null) return;
+      await this.#end(order, requests, running);
+      throw unguarded(order.why);
+    });
+  }
+
+  /** Precedes the end of a stop, which must not overtake a refusal. */
+  async judged(): Promise<void> {
+    await Promise.all(this.#judging.values());
+  }
+
+  #heard(unit: string, { words, ids, begunAt, phase }: Call, isOfYoungRun: boolean): void {
     const [line, call] = [words.join(" "), { words, ids, begunAt }];
-    if (calls.has(line) || (hasStarted && (phase === "stop" || bootNow() > until))) return;
+    if (this.#member.mayOrder()) return;
+    if (this.#ofStart !== null) this.#note(this.#ofStart, line, call);
+    else if (phase !== "stop" && (isOfYoungRun || bootNow() <= this.#until))
+      this.#judgeLater(unit, line, call);
+  }
+
+  #judgeLater(unit: string, line: string, call: Request): void {
+    if (this.#judging.has(line)) return;
+    const { begunAt } = call;
+    const run = bootNow() - (Date.now() - (beginningOf(unit) ?? 0));
+    const beganAt =
+      begunAt - run <= 2 * this.#member.startTimeout ? Math.min(run, begunAt) : begunAt - LINK_MS;
+    this.#judging.set(
+      line,
+      this.#judge({ beganAt, calls: [call] }).finally(() => this.#judging.delete(line)),
+    );
+  }
+
+  #note({ beganAt, calls }: OwnStart, line: string, call: Request): void {
+    const { starting } = filesOf(this.#member.runtimeDirectory, this.#member.name);
+    if (calls.has(line)) return;
     calls.set(line, call);
     const note = `${JSON.stringify({ beganAt, calls: [call] })}\n`;
-    if (hasStarted) void judgeLater(call);
-    else if (existsSync(starting)) attempt(() => appendFileSync(starting, note), undefined);
+    if (existsSync(starting)) attempt(() => appendFileSync(starting, note), undefined);
   }
-  const end = (order: Order, requests: OpenRequests): Promise<void> =>
-    endOrdered(member, order, requests).catch((error) =>
-      member.warn(`what it has had systemd start may still run: ${messageOf(error)}`),
-    );
-  async function judgeLater(call: Request): Promise<void> {
-    const requests = { beganAt, calls: [call] };
+
+  async #judge(requests: OpenRequests): Promise<void> {
     const order = await orderAmong(requests).catch(() => undefined);
-    if (order === undefined && !member.over.aborted)
-      return wait(RETRY_MS, null, { ref: false }).then(() => judgeLater(call));
+    if (order === undefined && !this.#member.over.aborted)
+      return wait(RETRY_MS, null, { ref: false }).then(() => this.#judge(requests));
     if (!order) return;
-    member.refuse(order.why);
-    await end(order, requests);
+    this.#member.refuse(order.why);
+    await this.#end(order, requests, new Map());
   }
-  const watch = { tag: member.tag, youth: 0, until, listener };
-  await Promise.all(member.cgroups.map((cgroup) => watchCalls(cgroup, watch, member.over)));
-  return start().finally(async () => {
-    // The watcher's last line may be unread.
-    await nextTurn();
-    hasStarted = true;
-    const requests = { beganAt, calls: [...calls.values()] };
-    const order = await orderAmong(requests);
-    if (order === null) return;
-    await end(order, requests);
-    throw unguarded(order.why);
-  });
+
+  #end(order: Order, requests: OpenRequests, running: UnitRuns): Promise<void> {
+    return endOrdered(this.#member, order, requests, running).catch((error) =>
+      this.#member.warn(`what it has had systemd start may still run: ${messageOf(error)}`),
+    );
+  }
 }

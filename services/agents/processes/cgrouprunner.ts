@@ -12,7 +12,6 @@ import { reopen } from "../activators.ts";
 import { createCgroup, isPopulated, killAll } from "../cgroup.ts";
 import { bootUnitsOfStart, tryBootUnits } from "../delegation/boottrial.ts";
 import { type Monitors, refusingPath } from "../delegation/command.ts";
-import { hasNotedCalls, refusingOrders } from "../delegation/unitorders.ts";
 import { EscapeWatch } from "../escapewatch.ts";
 import { isAlive, type MainProcess, recallMain } from "../exec.ts";
 import { FOR_GUARD, groupOf, marksOf } from "../files.ts";
@@ -25,6 +24,7 @@ import { moveInside } from "../start-command.ts";
 import { systemctl } from "../systemctl.ts";
 import { tagOf } from "../tags.ts";
 import { foreignUnit, runs, startUnit, type UnitState, unitState, whyEnded } from "../unit.ts";
+import { endingByStop } from "../unitstate.ts";
 import { watchMain, watchUnit } from "../watching.ts";
 import { launchCommand } from "./command.ts";
 import type { Endings } from "./endings.ts";
@@ -175,18 +175,7 @@ export class CgroupRunner implements ServiceRunner {
     if (spec.type === "resource") return; // its agent starts it
     try {
       if (left !== null && this.#endings.hasLapsed(spec.name)) throw new NotAdopted();
-      if (spec.type === "unit") {
-        // What a unit without a process starts, its stop command ends (G8).
-        const isResumed = left !== null && hasNotedCalls(this.#options.runtimeDirectory, spec.name);
-        const isWatched = state?.endsBy === undefined && !isResumed;
-        if (isWatched && left === null) return await this.#runWatchedUnit(spec, deadline, service);
-        if (!isWatched) return await this.#runProcessless(spec, deadline, service, left !== null);
-        void this.#watches.delegation(spec, service, true).then(
-          (watch) => (service.over ? watch.end() : null),
-          (error) => this.#options.onTrouble(spec.name, `its calls are not watched: ${messageOf(error)}`),
-        );
-        return await this.#runUnit(spec, deadline, service, true);
-      }
+      if (spec.type === "unit") return await this.#startUnit(spec, deadline, service, state, left !== null);
       const output = await opening!;
       if (left?.main != null && isAlive(left.main) && this.#places.hasProcesses(spec.name)) {
         service.unwatch.push(watchMain(cgroup, left.main, (why) => this.#ended(spec.name, service, why)));
@@ -267,33 +256,35 @@ export class CgroupRunner implements ServiceRunner {
     isStarted = true;
   }
 
-  async #runProcessless(
+  /** `state` is null for a unit that is adopted without a question to systemd. */
+  async #startUnit(
     spec: UnitSpec,
     granted: Millis,
     service: RunningService,
+    state: UnitState | null,
     adopted: boolean,
   ): Promise<void> {
-    const { name } = spec;
-    const { runtimeDirectory, onTrouble } = this.#options;
-    const cgroups = this.#places.cgroups(name);
-    const member = {
-      name,
-      runtimeDirectory,
-      cgroup: cgroups[0],
-      cgroups,
-      tag: tagOf(runtimeDirectory, name),
+    const { name, unit } = spec;
+    // What a unit without a process starts, its stop command ends (G8).
+    const run = () =>
+      adopted || state?.endsBy !== undefined
+        ? this.#runUnit(spec, granted, service, adopted)
+        : this.#runWatchedUnit(spec, granted, service);
+    const start = async (): Promise<void> => {
+      if (adopted) void this.#watches.adoptedUnit(spec, service, state);
+      const cgroups = adopted || state === null ? [] : endingByStop(state).map(({ cgroup }) => cgroup);
+      if (cgroups.length === 0) return run();
+      service.bootUnits = await bootUnitsOfStart(
+        { cgroups, tag: tagOf(this.#options.runtimeDirectory, name) },
+        run,
+      );
     };
-    const run = () => this.#runUnit(spec, granted, service, adopted);
-    async function start(): Promise<void> {
-      if (adopted) await run();
-      else service.bootUnits = await bootUnitsOfStart(member, run);
-    }
-    if (!spec.mayNotOrder || (adopted && !existsSync(this.#places.files(name).starting))) return start();
-    const warn = (text: string): void => onTrouble(name, text);
-    const refuse = (why: string): void =>
-      this.#report(name, service, unguarded(why).message, false, "unguarded");
-    const watch = { startTimeout: spec.startTimeout, isResumed: adopted, over: service.ending.signal };
-    return refusingOrders({ ...member, ...watch, warn, refuse }, start);
+    if (!spec.mayNotOrder) return start();
+    service.orders = this.#watches.orders(spec, service, {
+      mayOrder: () => this.#reservations.mayOrder(unit),
+      refuse: (why) => this.#report(name, service, unguarded(why).message, false, "unguarded"),
+    });
+    return service.orders.during(start, state, adopted);
   }
 
   async #runUnit(spec: UnitSpec, granted: Millis, service: RunningService, adopted: boolean): Promise<void> {
@@ -334,8 +325,12 @@ export class CgroupRunner implements ServiceRunner {
     const changed = (why: string | null): void => this.#unitChanged(name, service, why);
     const follow = (state: UnitState): void =>
       void this.#queues.inTurn(name, () => this.#follow(spec, granted, service, state));
-    const waiting = (state: UnitState): void => void (state.busy && !covers(service, state) && follow(state));
+    const waiting = (state: UnitState): void => {
+      void service.orders?.cover(state);
+      if (state.busy && !covers(service, state)) follow(state);
+    };
     const running = (state: UnitState): void => {
+      void service.orders?.cover(state);
       service.mainPids = mainPidsOf(state);
       void this.#watches.readAgain(spec, service, state);
       if (!covers(service, state)) follow(state);

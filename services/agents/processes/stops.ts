@@ -10,6 +10,7 @@ import type { ContainerWatch } from "../delegation/containerwatch.ts";
 import { endContainers, recallContainers, unpauseContainers } from "../delegation/owncontainers.ts";
 import { endTasks } from "../delegation/tasks.ts";
 import type { TaskWatch } from "../delegation/taskwatch.ts";
+import type { OrderWatch } from "../delegation/unitorders.ts";
 import { endEscapees, relaysAmong } from "../escapees.ts";
 import type { EscapeWatch } from "../escapewatch.ts";
 import { endOtherGuards, type ServiceGuard } from "../guard.ts";
@@ -37,8 +38,8 @@ export interface RunningService {
   readonly ending: AbortController;
   /** For a unit: the sockets, timers and paths that start it. Null if it was adopted without asking systemd. */
   readonly triggers: readonly string[] | null;
-  /** A unit, and the parts that start with it. */
-  readonly callers: readonly Pick<UnitState, "cgroup" | "names" | "starts" | "brings" | "family">[];
+  /** A unit, and the parts that start with it. Empty until systemd has answered. */
+  callers: readonly Pick<UnitState, "cgroup" | "names" | "starts" | "brings" | "family">[];
   /** Of a unit and its parts, as systemd has last named them. */
   mainPids: readonly number[];
   /** The unit's main process when its texts were last read. */
@@ -48,6 +49,7 @@ export interface RunningService {
   /** Null when adopted. */
   child: ChildProcess | null;
   delegation?: DelegationWatch;
+  orders?: OrderWatch;
   tasks?: TaskWatch;
   containers?: ContainerWatch;
   /** Its login sessions without a tag. A stop ends them, and the guard does not. */
@@ -242,6 +244,7 @@ export class ServiceStops {
     const record = this.#places.files(name).containers;
     const containers = (await this.#services.get(name)?.containers?.end()) ?? recallContainers(record);
     await endContainers(record, containers, graceUntil, (text) => this.#options.onTrouble(name, text));
+    await this.#services.get(name)?.orders?.judged();
     await this.#services.get(name)?.delegation?.verifyEnded();
     await this.#places.leftWork.verifyEnded(name);
     await this.#services.get(name)?.guard.end();

@@ -1,4 +1,6 @@
 import { basename } from "node:path";
+import { setTimeout as wait } from "node:timers/promises";
+import { messageOf } from "../../../errors.ts";
 import { isStorage } from "../../disknames.ts";
 import type { ServiceSpec } from "../../port.ts";
 import { wrongHere } from "../../resources.ts";
@@ -13,6 +15,7 @@ import { SessionWatch } from "../delegation/sessions.ts";
 import { noteStartedUnits } from "../delegation/startedunits.ts";
 import { type Callers, TaskWatch } from "../delegation/taskwatch.ts";
 import { shellStepsIn } from "../delegation/texts.ts";
+import { OrderWatch, type Starter } from "../delegation/unitorders.ts";
 import { describeLaterUnleased, queuedJobs } from "../delegation/unleased.ts";
 import { callsOfStart } from "../delegation/wrappedunits.ts";
 import type { EscapeWatch } from "../escapewatch.ts";
@@ -28,6 +31,8 @@ import type { RunningService } from "./stops.ts";
 
 export type CommandSpec = Extract<ServiceSpec, { type: "command" }>;
 export type UnitSpec = Extract<ServiceSpec, { type: "unit" }>;
+
+const RETRY_MS = 1000;
 
 type Refuse = (name: string, service: RunningService, why: string) => void;
 type Options = Pick<RunnerOptions, "runtimeDirectory" | "now" | "onTrouble" | "onUnitsAsked">;
@@ -86,6 +91,33 @@ export class ServiceWatches {
       warn: (text) => this.#options.onTrouble(spec.name, text),
     });
     return service.delegation;
+  }
+
+  /** The unit serves meanwhile. Only its state tells which of its calls count, and by which rule. */
+  async adoptedUnit(spec: UnitSpec, service: RunningService, known: UnitState | null): Promise<void> {
+    let state = known;
+    while (state === null && !service.over)
+      state = await unitState(spec.unit).catch(() => wait(RETRY_MS, null, { ref: false }));
+    if (state === null || service.over) return;
+    service.callers = callersIn(state);
+    try {
+      await service.orders?.cover(state);
+      const watch = state.endsBy === undefined ? await this.delegation(spec, service, true) : null;
+      if (service.over) await watch?.end();
+    } catch (error) {
+      this.#options.onTrouble(spec.name, `its calls are not watched: ${messageOf(error)}`);
+    }
+  }
+
+  orders(
+    { name, startTimeout }: UnitSpec,
+    service: RunningService,
+    judge: Pick<Starter, "mayOrder" | "refuse">,
+  ): OrderWatch {
+    const warn = (text: string): void => this.#options.onTrouble(name, text);
+    const [{ runtimeDirectory }, [cgroup]] = [this.#options, this.#places.cgroups(name)];
+    const member = { name, runtimeDirectory, cgroup, tag: tagOf(runtimeDirectory, name), startTimeout };
+    return new OrderWatch({ ...member, ...judge, over: service.ending.signal, warn });
   }
 
   /** Throws if the text queues a job. No other node has read a script on the group's disk, or a fresh edit (G8). */

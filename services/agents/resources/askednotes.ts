@@ -1,12 +1,11 @@
 /** Keeps in a resource's record what it has asked of systemd while it had hard proofs (G14). */
 import { join } from "node:path";
-import type { Millis } from "../../../consensus/core/types.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { isStorage } from "../../disknames.ts";
 import type { ResourceSpec } from "../../port.ts";
 import { unitsStartedBy } from "../delegation/askedunits.ts";
 import type { Asked } from "../delegation/leftunits.ts";
-import { orderIn } from "../delegation/orders.ts";
+import { LINK_MS, orderIn } from "../delegation/orders.ts";
 import { isNoting, type Request, type Requester, resumeRequests } from "../delegation/requests.ts";
 import { callsOfStart } from "../delegation/wrappedunits.ts";
 import { hasSystemd } from "../systemctl.ts";
@@ -22,9 +21,6 @@ export interface NoteDeps extends OperationDeps {
   /** Its record has got a `refusal`. */
   readonly onRefusal: (name: string) => void;
 }
-
-/** A monitor may make a link to the boot this long before it starts that unit. */
-const LINK_MS: Millis = 10_000;
 
 type Noted = Pick<ResourceRecord, "askedUnits" | "guessedUnits" | "pulledTasks">;
 

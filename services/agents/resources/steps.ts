@@ -151,7 +151,7 @@ export async function startResource(
   };
   try {
     if (mayWrapUnits(spec)) {
-      await tryBootUnits(trial, await bootUnitsOfStart(trial, judgedStart));
+      await tryBootUnits(trial, await bootUnitsOfStart({ ...trial, cgroups: [trial.cgroup] }, judgedStart));
       const calls = await callsOfScript(spec);
       noteStartedUnits(deps.runtimeDirectory, name, calls);
       requests?.spelt(unitsStartedBy(calls));

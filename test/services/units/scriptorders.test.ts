@@ -5,6 +5,8 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { has, machine, newDriver, property, startUserManager, until } from "./machine.ts";
 import { CALLS, MARKING, NAME, SYSTEMCTL, script } from "./members.ts";
 
+type Driver = ReturnType<typeof newDriver>;
+
 const ORDERS_DEMO = /it has systemd start demo\.service, .*--force on this node if its stop ends all/;
 /** A busy machine may hide one call from the watcher. */
 const thrice = (call: string): string => `for i in 1 2 3; do ${call}; sleep 0.2; done`;
@@ -135,11 +137,11 @@ test("an init script may have systemd start the unit of its package, unless the 
 
 const WRAP = { type: "unit", name: NAME, unit: "wrap.service", startTimeout: 20_000, isHard: true };
 
-async function install(start: string): Promise<void> {
+async function install(start: string, head = ""): Promise<void> {
   const stop = "ExecStopPost=true";
   await machine.write(
     "/etc/systemd/system/wrap.service",
-    `[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=${start}\n${stop}\n`,
+    `${head}[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=${start}\n${stop}\n`,
   );
   await machine.run(["systemctl", "daemon-reload"]);
 }
@@ -189,4 +191,98 @@ test("G14: the next daemon refuses such a unit for an order that the last one ha
   await machine.write("/run/on", "");
   assert.match(String((await adopted).value), ORDERS_DEMO);
   assert.equal(await property("ActiveState"), "inactive");
+});
+
+const UNLISTED = { spec: WRAP };
+const LISTED = { spec: { ...WRAP, mayNotOrder: true } };
+
+/** Its start gives an order only while /run/now exists. */
+async function installSwitched(): Promise<void> {
+  await machine.write("/run/hides", `system q(${CALLS}) if -e "/run/now"`);
+  await install("perl /run/hides");
+}
+
+async function nextDaemon(order: object): Promise<Driver> {
+  await machine.tryRun(["pkill", "-KILL", "-f", "unitdriver"]);
+  const next = newDriver();
+  assert.deepEqual((await next.ask("running")).value, [NAME]);
+  assert.equal((await next.ask("start", { ...order, adopt: true })).value, null);
+  // Its watch begins after the adoption.
+  await sleep(2000);
+  return next;
+}
+
+async function restartWithOrder(): Promise<void> {
+  await machine.write("/run/now", "");
+  await machine.run(["systemctl", "restart", "wrap"]);
+}
+
+async function isRefusedAndEnded(driver: Driver): Promise<void> {
+  await until("the refusal", () => driver.exits.some(({ cause }) => cause === "unguarded"));
+  assert.match(driver.exits.at(-1)!.why, ORDERS_DEMO);
+  assert.equal((await driver.ask("stop")).value, null);
+  assert.equal(await property("ActiveState"), "inactive");
+}
+
+test("G14: a later start by hand of a unit without a process is judged too", async () => {
+  await installSwitched();
+  const driver = newDriver();
+  assert.equal((await driver.ask("start", { spec: { ...LISTED.spec, startTimeout: 2500 } })).value, null);
+  await sleep(5500);
+  await restartWithOrder();
+  await isRefusedAndEnded(driver);
+});
+
+test("G14: the next daemon goes on to judge what that start has left, for twice startTimeout", async () => {
+  await machine.write("/run/hides", `fork or system q(until [ -e /run/now ]; do sleep 0.1; done; ${CALLS})`);
+  await install("perl /run/hides");
+  assert.equal((await newDriver().ask("start", LISTED)).value, null);
+  const next = await nextDaemon(LISTED);
+  await machine.write("/run/now", "");
+  await isRefusedAndEnded(next);
+});
+
+test("G14: the operator's word holds for the next daemon", async () => {
+  await installSwitched();
+  assert.equal((await newDriver().ask("start", UNLISTED)).value, null);
+  const next = await nextDaemon(UNLISTED);
+  await restartWithOrder();
+  await sleep(3000);
+  assert.deepEqual([next.exits, await property("ActiveState")], [[], "active"]);
+});
+
+test("G14: and it holds for a unit that ran before it was given", async () => {
+  await installSwitched();
+  const driver = newDriver();
+  assert.equal((await driver.ask("start", LISTED)).value, null);
+  await driver.ask("reserve", { unit: WRAP.unit, hard: true, mayOrder: true });
+  await restartWithOrder();
+  await sleep(3000);
+  assert.deepEqual([driver.exits, await property("ActiveState")], [[], "active"]);
+});
+
+test("G14: a unit that ran before stays, though a refused order has restarted it", async () => {
+  await machine.write("/run/hides", `system q(${thrice("systemctl restart demo")})`);
+  await install("perl /run/hides");
+  await machine.run(["systemctl", "start", "demo"]);
+  assert.match(String((await newDriver().ask("start", LISTED)).value), ORDERS_DEMO);
+  assert.equal(await property("ActiveState"), "active");
+});
+
+test("G14: a part without a process needs the word for its orders too", async () => {
+  await machine.write("/run/hides", `system q(${CALLS})`);
+  await install("perl /run/hides", "[Unit]\nPartOf=front.service\n");
+  await machine.write(
+    "/etc/systemd/system/front.service",
+    "[Unit]\nRequires=wrap.service\nAfter=wrap.service\n[Service]\nExecStart=tail -f /dev/null\n",
+  );
+  await machine.run(["systemctl", "daemon-reload"]);
+  const [driver, spec] = [newDriver(), { ...WRAP, unit: "front.service" }];
+  assert.match(
+    String((await driver.ask("start", { spec: { ...spec, mayNotOrder: true } })).value),
+    ORDERS_DEMO,
+  );
+  assert.equal((await driver.ask("stop")).value, null);
+  assert.equal(await property("ActiveState"), "inactive");
+  assert.equal((await driver.ask("start", { spec })).value, null);
 });

@@ -73,6 +73,7 @@ interface Order {
   readonly member?: string;
   /** When it has started. */
   readonly at?: number;
+  readonly mayOrder?: true;
   readonly hard?: boolean;
   readonly mounts?: readonly string[];
   readonly adopt?: boolean;
@@ -118,6 +119,7 @@ async function obey(order: Order): Promise<unknown> {
             name,
             times: { start: 20_000, stop: 10_000 },
             hasHardProofs: order.hard === true,
+            ...(order.mayOrder && { mayOrder: true }),
             mounts: order.mounts ?? [],
           },
         ],
