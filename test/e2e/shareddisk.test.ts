@@ -45,6 +45,9 @@ test("X8 to X11: neither a mount by hand nor a name leads to two mounts, or to a
     );
   const isReserved = (node: string) =>
     until(`the reservation on ${node}`, 60_000, 50, async () => !(await isFree(node)) || null);
+  // A disk that was busy is free for a moment before its keeper gets it, so only the mount itself tells.
+  const mountByHand = (node: string) =>
+    until(`a mount on ${node}`, 60_000, 200, () => on(node, "mount links/data at-one").catch(() => null));
   const isRefused = async (node: string) => {
     await assert.rejects(
       on(node, "mkdir -p hand; mount links/data hand"),
@@ -86,8 +89,7 @@ test("X8 to X11: neither a mount by hand nor a name leads to two mounts, or to a
   await cluster.lab.heal();
   await shows(/^beta +yes +yes +open +yes/m);
   await on("beta", "pkill -f '^perl -e sysopen'");
-  await until("the disk on beta", 60_000, 200, async () => (await isFree("beta")) || null);
-  await on("beta", "mount links/data at-one");
+  await mountByHand("beta");
   const starting = order("start", "one").catch(() => {});
   await shows(/beta: not for one: one.* is active without Leasehold/);
   assert.deepEqual(mounted(), ["beta"]);
@@ -97,8 +99,7 @@ test("X8 to X11: neither a mount by hand nor a name leads to two mounts, or to a
   await assert.rejects(order("fence", "test", "beta", "--really"), /somebody may be at work on one/);
   await on("beta", "umount at-one");
   for (const node of ["alpha", "beta"]) await order("standby", node);
-  await until("the disk to be free", 60_000, 200, async () => (await isFree("gamma")) || null);
-  await on("gamma", "mount links/data at-one");
+  await mountByHand("gamma");
   await cluster.end("gamma");
   for (const node of ["alpha", "beta"]) await order("online", node);
   const restarting = order("start", "one").catch(() => {});
