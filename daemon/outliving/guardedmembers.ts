@@ -129,26 +129,28 @@ function isOnThisMachine(command: readonly string[]): boolean {
   return filesRunBy(command).every(isHere) && folders.some((folder) => isHere(resolve(folder, program)));
 }
 
-/** Whether no node would be unfit for the member, or refuse its start, if it were listed. */
-async function isClean(
+function hasItsTextsHere(member: MemberSpec, states: readonly UnitStates[]): boolean {
+  if (member.type === "unit" && !states.some((each) => each.get(member.unit)?.loaded)) return false;
+  const check = checkCommandOf(member);
+  return [...startsOf(member, states), ...(check === null ? [] : [check])].every(isOnThisMachine);
+}
+
+/** Whether a node would be unfit for the member, or refuse its start, if it were listed. */
+export async function showsFault(
   { groups }: ClusterDocument,
   group: GroupSpec,
   member: MemberSpec,
   states: readonly UnitStates[],
 ): Promise<boolean> {
-  const units = member.type === "unit" ? states.flatMap((each) => each.get(member.unit) ?? []) : [];
-  if (!hasOwnText(member) || (member.type === "unit" && !units.some(({ loaded }) => loaded))) return false;
   const commands = startsOf(member, states);
-  const check = checkCommandOf(member);
-  if (!commands.every(isOnThisMachine) || (check !== null && !isOnThisMachine(check))) return false;
   const listed = { ...group, guarded: [member.name] };
   const all = groups.map((each) => (each === group ? listed : each));
-  if (states.some((each) => faultOfGuarded(all, listed, workOf(member)!, each))) return false;
-  if ((await unleasedWorkOf(group, member, states)).length > 0) return false;
-  if (!mustProveGuests(listed, member.name)) return true;
+  if (states.some((each) => faultOfGuarded(all, listed, workOf(member)!, each))) return true;
+  if ((await unleasedWorkOf(group, member, states)).length > 0) return true;
+  if (!mustProveGuests(listed, member.name)) return false;
   return (
-    !commands.some((each) => mayRunFromDisk(group, each, true)) &&
-    (await laterGuestIn(commands, !reliesOnGuard(group))) === null
+    commands.some((each) => mayRunFromDisk(group, each, true)) ||
+    (await laterGuestIn(commands, !reliesOnGuard(group))) !== null
   );
 }
 
@@ -161,9 +163,10 @@ export async function withOlderMembers(
   for (const group of document.groups) {
     const { guarded = [] } = group;
     const added: string[] = [];
-    for (const member of allowsAnything(group) ? [] : group.members)
-      if (!guarded.includes(member.name) && (await isClean(document, group, member, states)))
-        added.push(member.name);
+    for (const member of allowsAnything(group) ? [] : group.members.filter(hasOwnText)) {
+      if (guarded.includes(member.name) || !hasItsTextsHere(member, states)) continue;
+      if (!(await showsFault(document, group, member, states))) added.push(member.name);
+    }
     groups.push(added.length === 0 ? group : { ...group, guarded: [...guarded, ...added] });
   }
   return { ...document, groups };
