@@ -58,7 +58,7 @@ const ON_NODES: readonly [NodeCall, string][] = [
 ];
 const ON_GROUPS: readonly [GroupCall, string][] = [
   ["stop", "stop a group, and keep it stopped"],
-  ["start", "start a group, clear its failures, and wait until it runs"],
+  ["start", "start a group, clear its failures and refusals, and wait until it runs"],
 ];
 
 export function addOperations(program: Command): void {

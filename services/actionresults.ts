@@ -138,6 +138,11 @@ function addressNotMade(
 const keepRefusal = (local: LocalGroup, why: string, cause: Cause): HolderAction[] =>
   cause === "unguarded" && local.gaveUp?.cause !== cause ? [giveUp(local, why, cause)] : [];
 
+/** Under maintenance the group stays, and is given up when that ends. */
+function keepForLater(local: LocalGroup, why: string, cause: Cause): void {
+  if (cause === "unguarded" && local.gaveUp?.cause !== cause) local.gaveUp = { why, cause };
+}
+
 /** Restarts a service that has exited. After too many exits within its window, gives the group up. */
 export function serviceExited(
   local: LocalGroup,
@@ -153,6 +158,7 @@ export function serviceExited(
     if (end.cause !== "unguarded") return [];
     // However that start ends, no other may follow (G14).
     if (local.kept === null) return [giveUp(local, why, end.cause)];
+    keepForLater(local, why, end.cause);
     if (local.phase !== "stopping" && local.phase !== "stop-failed")
       enter(local, "restarting", why, context.now, end.cause);
     return [];
@@ -193,7 +199,7 @@ function exited(
   const { now } = context;
   // The main process is gone. The next start or stop kills any others in the cgroup.
   member.resource.presence = "unknown";
-  if (local.gaveUp?.cause === "unguarded") return [];
+  if (local.gaveUp?.cause === "unguarded" && local.kept === null) return [];
   // At its deadline the service guard has killed it, so the service is not at fault.
   if (local.phase === "stopping" || local.phase === "stop-failed" || now >= serviceDeadline(context))
     return keepRefusal(local, why, cause);
@@ -202,6 +208,7 @@ function exited(
   if (isResource) member.resource.awaited = !byGuard;
   if (local.kept !== null) {
     if (!isResource) member.resource.awaited = member.spec?.type === "unit" && !byGuard;
+    keepForLater(local, why, cause);
     // Nothing keeps an operator from starting a resource by hand, outside its guard (G14).
     const risk = isResource || cause === "unguarded" ? "unguarded" : "other";
     enter(local, "restarting", `${why}; not started again: ${local.kept}`, now, risk);

@@ -129,10 +129,14 @@ function isOnThisMachine(command: readonly string[]): boolean {
   return filesRunBy(command).every(isHere) && folders.some((folder) => isHere(resolve(folder, program)));
 }
 
-function hasItsTextsHere(member: MemberSpec, states: readonly UnitStates[]): boolean {
+function hasItsTextsHere(group: GroupSpec, member: MemberSpec, states: readonly UnitStates[]): boolean {
   if (member.type === "unit" && !states.some((each) => each.get(member.unit)?.loaded)) return false;
-  const check = checkCommandOf(member);
-  return [...startsOf(member, states), ...(check === null ? [] : [check])].every(isOnThisMachine);
+  const [commands, check] = [startsOf(member, states), checkCommandOf(member)];
+  const mayHaveGuests = !mustProveGuests({ ...group, guarded: [member.name] }, member.name);
+  return (
+    [...commands, ...(check === null ? [] : [check])].every(isOnThisMachine) &&
+    (mayHaveGuests || !commands.some((each) => mayRunFromDisk(group, each, true)))
+  );
 }
 
 /** Whether a node would be unfit for the member, or refuse its start, if it were listed. */
@@ -142,16 +146,12 @@ export async function showsFault(
   member: MemberSpec,
   states: readonly UnitStates[],
 ): Promise<boolean> {
-  const commands = startsOf(member, states);
   const listed = { ...group, guarded: [member.name] };
   const all = groups.map((each) => (each === group ? listed : each));
   if (states.some((each) => faultOfGuarded(all, listed, workOf(member)!, each))) return true;
   if ((await unleasedWorkOf(group, member, states)).length > 0) return true;
   if (!mustProveGuests(listed, member.name)) return false;
-  return (
-    commands.some((each) => mayRunFromDisk(group, each, true)) ||
-    (await laterGuestIn(commands, !reliesOnGuard(group))) !== null
-  );
+  return (await laterGuestIn(startsOf(member, states), !reliesOnGuard(group))) !== null;
 }
 
 /** Lists the older members that would pass as new, by the texts that this machine has. */
@@ -164,7 +164,7 @@ export async function withOlderMembers(
     const { guarded = [] } = group;
     const added: string[] = [];
     for (const member of allowsAnything(group) ? [] : group.members.filter(hasOwnText)) {
-      if (guarded.includes(member.name) || !hasItsTextsHere(member, states)) continue;
+      if (guarded.includes(member.name) || !hasItsTextsHere(group, member, states)) continue;
       if (!(await showsFault(document, group, member, states))) added.push(member.name);
     }
     groups.push(added.length === 0 ? group : { ...group, guarded: [...guarded, ...added] });

@@ -179,6 +179,11 @@ export async function leaveInactive(unit: string, patience: Millis): Promise<voi
   const state = await stateWithin(unit, patience);
   const stray = describeStray(unit, state);
   if (stray !== null) throw new LeaseholdError("service", stray);
+  await resetFailed(unit, state);
+}
+
+/** Also its parts. */
+export async function resetFailed(unit: string, state: UnitState): Promise<void> {
   const failed = [[unit, state] as const, ...state.parts].flatMap(([name, own]) =>
     own.active === "failed" ? name : [],
   );

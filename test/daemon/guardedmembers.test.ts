@@ -65,6 +65,8 @@ test("G8: a founder lists the members with hard proofs, also those whose files i
   assert.equal(await listed(plain, "proofs: any"), undefined);
   const absent = "{unit: only-on-others.service, name: a}, {lsb: only-on-others, name: b}";
   assert.deepEqual(await listed(absent, "proofs: hard"), ["a", "b"]);
+  const onDisk = "{filesystem: /dev/sdb, at: /srv/d}, {command: [/srv/d/run], name: c}";
+  assert.deepEqual(await listed(onDisk, "proofs: hard"), ["c"]);
 });
 
 test("G8: a node is unfit once the script of such a member runs a container", async (t) => {

@@ -194,3 +194,21 @@ test("G14: a move during a refused member's stop neither hides the refusal nor h
   world.pass(10 * TTL);
   assert.deepEqual([world.lease().state, world.lease().refusedOn, world.handoffs], ["vacant", [SELF], []]);
 });
+
+for (const when of ["runs", "starts"])
+  test(`G14: a member that is refused under maintenance while it ${when} holds the group afterwards`, () => {
+    const world = readyAt(4, withServer({ startTimeout: 60_000 }));
+    const waits = when === "starts";
+    world.ending = ({ type }) => (waits && type === "start-service" ? "later" : { ok: true, detail: "" });
+    world.grant();
+    world.pass(TTL);
+    world.commit({ type: "maintain", group, on: true, by: "ada" });
+    world.feed({ type: "service-exited", group, member: "server", why: "", cause: "unguarded" });
+    if (waits) world.feed({ type: "done", action: world.later[0]!.id, ok: true, detail: "" });
+    world.ending = () => ({ ok: true, detail: "" });
+    world.pass(10 * TTL);
+    assert.equal(world.lease().state, "held");
+    world.commit({ type: "maintain", group, on: false, by: "ada" });
+    world.pass(10 * TTL);
+    assert.deepEqual([world.lease().state, world.lease().refusedOn], ["vacant", [SELF]]);
+  });

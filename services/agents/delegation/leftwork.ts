@@ -1,4 +1,4 @@
-/** Records the work that a refused member has left in a launcher or in systemd, also for the next daemon (G14). */
+/** Records a refusal and the work that it has left in a launcher or in systemd, also for the next daemon (G14). */
 
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";

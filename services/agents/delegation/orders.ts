@@ -4,7 +4,7 @@
  */
 import type { Millis } from "../../../consensus/core/types.ts";
 import { hasOwnGuard } from "../reserved.ts";
-import { hasSystemd, systemctl } from "../systemctl.ts";
+import { hasBootedBy, hasSystemd, systemctl } from "../systemctl.ts";
 import { monotonicNow, plainStates, type UnitState } from "../unit.ts";
 import { isOfBoot, listProperty, property } from "../unitstate.ts";
 import { makesLastingUnit, namesToStart, unitsStartedBy } from "./askedunits.ts";
@@ -59,6 +59,15 @@ async function startsAtEachBoot(
   return false;
 }
 
+const CONDITION = /^\s*((Condition|Assert)\w+|ExecCondition)\s*=\s*\S/m;
+
+/** An enabled unit that was down after the boot, and has a condition which the member may have made true. */
+async function maySkipBoot(unit: string, state: UnitState, since: Millis): Promise<boolean> {
+  const hasRun = state.stoppedAt >= since || (state.active !== "inactive" && state.startedAt < since);
+  if (hasRun || state.triggers.length > 0 || !(await hasBootedBy(since))) return false;
+  return CONDITION.test(await systemctl(["cat", "--", unit]).catch(() => ""));
+}
+
 /** A target of the boot also starts what has been linked to it since. */
 const newlyWantedBy = (targets: readonly string[], links: readonly Link[]): string[] =>
   links.flatMap(({ owner, unit, lasts }) =>
@@ -87,14 +96,17 @@ async function orderedAmong(names: readonly string[], { own, since }: Caller): P
     const startsNothing = !state.loaded && state.active === "inactive";
     if (startsNothing || isOfBoot(unit) || hasOwnGuard(unit) || isOfSystem(unit, state)) continue;
     const isKnown = isAsPackaged(state) && (own.includes(stemOf(unit)) || isHelper(unit));
-    if (!isKnown && !(await startsAtEachBoot(unit, links))) ordered.push(unit);
+    if (isKnown) continue;
+    if (!(await startsAtEachBoot(unit, links)) || (await maySkipBoot(unit, state, since))) ordered.push(unit);
   }
   return ordered;
 }
 
 const orderOf = (unit: string): Unleased => ({
   name: unit,
-  fault: `it has systemd start ${unit}, which needs no lease. Make that a member, or enable it if each node may run it`,
+  fault:
+    `it has systemd start ${unit}, which needs no lease. ` +
+    "Make that a member, or enable it without a condition if each node may run it",
   unless: ITS_STOP_ENDS_ALL,
 });
 

@@ -17,7 +17,7 @@ import { isAlive, type MainProcess, recallMain } from "../exec.ts";
 import { FOR_GUARD, groupOf, marksOf } from "../files.ts";
 import { endOtherGuards, type ServiceGuard, startGuard } from "../guard.ts";
 import type { Output, ServiceOutputs } from "../output.ts";
-import { type Runs, runsOf } from "../processless.ts";
+import { mayBeActive, type Runs, resetFailed, runsOf } from "../processless.ts";
 import { type Reservation, Reservations } from "../reserved.ts";
 import { ownTurn, Queues } from "../spawnqueue.ts";
 import { moveInside } from "../start-command.ts";
@@ -100,6 +100,7 @@ export class CgroupRunner implements ServiceRunner {
     const start = () => this.#start(spec, token, deadline, adopt);
     return this.#queues.inTurn(name, async () => {
       await start();
+      this.#repeatRefusal(name);
       const { bootUnits = [], over } = this.#services.get(name) ?? {};
       if (spec.type !== "unit" || adopt || over) return;
       const stop = () => this.#stops.stop(name, this.#reservations.stopTimeoutOf(spec.unit) ?? KILL_MS);
@@ -226,6 +227,8 @@ export class CgroupRunner implements ServiceRunner {
     const state = await unitState(spec.unit);
     const foreign = foreignUnit(spec.unit, state, known?.unit === spec.unit);
     if (foreign !== null) throw new LeaseholdError("service", foreign); // only Leasehold starts members (R15)
+    // A probe takes such a failure from before as stopped (X3), so it must not fail the way to this start.
+    if (known === undefined && !mayBeActive(state)) await resetFailed(spec.unit, state);
     // Record the cgroups before the unit starts, so that the next daemon finds them after a crash.
     this.#places.recordUnit(spec.name, placeOf(spec.unit, state));
     return state;
@@ -282,7 +285,7 @@ export class CgroupRunner implements ServiceRunner {
     if (!spec.mayNotOrder) return start();
     service.orders = this.#watches.orders(spec, service, {
       mayOrder: () => this.#reservations.mayOrder(unit),
-      refuse: (why) => this.#report(name, service, unguarded(why).message, false, "unguarded"),
+      refuse: (why) => this.#reportRefusal(name, service, why),
     });
     return service.orders.during(start, state, adopted);
   }
@@ -512,8 +515,23 @@ export class CgroupRunner implements ServiceRunner {
 
   /** Without a restart, because each one would run the service outside the guard for a moment (G14). */
   #refuse(name: string, service: RunningService, why: string): void {
+    if (!service.over) this.#reportRefusal(name, service, why);
+  }
+
+  /** An earlier daemon has refused the member, and has not stopped it, as under maintenance. */
+  #repeatRefusal(name: string): void {
+    const [why, service] = [this.#places.leftWork.refusalOf(name), this.#services.get(name)];
+    if (why !== undefined && service !== undefined) this.#refuse(name, service, why);
+  }
+
+  #reportRefusal(name: string, service: RunningService, why: string): void {
+    try {
+      this.#places.leftWork.record(name, { refusal: why, processes: [] });
+    } catch (error) {
+      this.#options.onTrouble(name, `the next daemon would not know of its refusal: ${messageOf(error)}`);
+    }
     const { message, cause } = unguarded(why);
-    if (!service.over) this.#report(name, service, message, false, cause);
+    this.#report(name, service, message, false, cause);
   }
 
   #report(name: string, service: RunningService, why: string, byGuard: boolean, cause?: Cause): void {

@@ -286,3 +286,42 @@ test("G14: a part without a process needs the word for its orders too", async ()
   assert.equal(await property("ActiveState"), "inactive");
   assert.equal((await driver.ask("start", { spec })).value, null);
 });
+
+test("G14: the next daemon repeats a refusal that no stop has followed", async () => {
+  await installSwitched();
+  const driver = newDriver();
+  assert.equal((await driver.ask("start", LISTED)).value, null);
+  await restartWithOrder();
+  await until("the refusal", () => driver.exits.some(({ cause }) => cause === "unguarded"));
+  await until("the end of its order", async () => (await property("ActiveState")) === "inactive");
+  const next = await nextDaemon(LISTED);
+  await isRefusedAndEnded(next);
+  await machine.run(["rm", "/run/now"]);
+  assert.equal((await next.ask("start", LISTED)).value, null);
+});
+
+test("G14: an enabled unit that the boot skips by a condition is no unit of the boot", async (t) => {
+  const unit =
+    "[Unit]\nConditionPathExists=/run/on\n[Service]\nExecStart=sleep 1000\n[Install]\nWantedBy=default.target\n";
+  await machine.write("/etc/systemd/system/skipped.service", unit);
+  await machine.run(["systemctl", "enable", "--now", "skipped"]);
+  t.after(() => machine.tryRun(["systemctl", "disable", "--now", "skipped"]));
+  await machine.write("/run/hides", `system q(: >/run/on; ${thrice("systemctl start skipped")})`);
+  await install("perl /run/hides");
+  const driver = newDriver();
+  assert.match(String((await driver.ask("start", LISTED)).value), /start skipped\.service/);
+  await machine.run(["systemctl", "start", "skipped"]);
+  assert.equal((await driver.ask("start", LISTED)).value, null, "it ran before");
+});
+
+test("X3: a start by hand that was interrupted before the unit became a member does not fail its start", async () => {
+  await install("sh -c 'until [ -e /run/on ]; do sleep 0.1; done'", "[Service]\nExecStopPost=perl -e0\n");
+  await machine.run([
+    "sh",
+    "-c",
+    "systemctl start --no-block wrap; sleep 0.5; systemctl stop wrap; : >/run/on",
+  ]);
+  const driver = newDriver();
+  await driver.ask("reserve", { unit: WRAP.unit, hard: true });
+  assert.equal((await driver.ask("start", LISTED)).value, null);
+});
