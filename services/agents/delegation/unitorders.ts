@@ -23,8 +23,11 @@ import {
 
 const RETRY_MS: Millis = 1000;
 
-export interface Starter extends Pick<Requester, "name" | "cgroup" | "runtimeDirectory" | "tag" | "warn"> {
+interface Member extends Pick<Requester, "name" | "cgroup" | "runtimeDirectory" | "tag" | "warn"> {
   readonly startTimeout: Millis;
+}
+
+export interface Starter extends Member {
   /** Aborted when the member's stop begins. */
   readonly over: AbortSignal;
   /** A revision may give the word while the member runs. */
@@ -41,7 +44,7 @@ function notedIn(file: string): OpenRequests[] {
 
 /** Spares what ran before the start. Only `running` tells that of a unit which the order has restarted. */
 async function endOrdered(
-  member: Starter,
+  member: Member,
   order: Order,
   requests: OpenRequests,
   running: UnitRuns,
@@ -76,6 +79,16 @@ async function orderAmong({ beganAt, calls }: OpenRequests): Promise<Order | nul
     if (order !== null) return order;
   }
   return null;
+}
+
+/** For a start that an earlier daemon has left, and that this one stops. Throws if systemd does not answer. */
+export async function endNotedOrders(member: Member): Promise<void> {
+  const noted = notedIn(filesOf(member.runtimeDirectory, member.name).starting);
+  const requests = { beganAt: noted[0]?.beganAt ?? 0, calls: noted.flatMap(({ calls }) => calls) };
+  const order = await orderAmong(requests);
+  if (order === null) return;
+  member.warn(`its last start is undone: ${order.why}`);
+  await endOrdered(member, order, requests, new Map());
 }
 
 /** The node's own start while it lasts, with its calls by their text. */

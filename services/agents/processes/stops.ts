@@ -10,14 +10,15 @@ import type { ContainerWatch } from "../delegation/containerwatch.ts";
 import { endContainers, recallContainers, unpauseContainers } from "../delegation/owncontainers.ts";
 import { endTasks } from "../delegation/tasks.ts";
 import type { TaskWatch } from "../delegation/taskwatch.ts";
-import type { OrderWatch } from "../delegation/unitorders.ts";
+import { endNotedOrders, type OrderWatch } from "../delegation/unitorders.ts";
 import { endEscapees, relaysAmong } from "../escapees.ts";
 import type { EscapeWatch } from "../escapewatch.ts";
 import { endOtherGuards, type ServiceGuard } from "../guard.ts";
 import { leaveInactive, verifyStops } from "../processless.ts";
 import type { Reservations } from "../reserved.ts";
-import { attempt, emptyMember } from "../tags.ts";
+import { attempt, emptyMember, tagOf } from "../tags.ts";
 import { stopUnit, type UnitState, unitState } from "../unit.ts";
+import type { UnitCgroup } from "../unitcgroups.ts";
 import type { Endings } from "./endings.ts";
 import { type ServicePlaces, unitsIn } from "./places.ts";
 
@@ -247,7 +248,8 @@ export class ServiceStops {
     const record = this.#places.files(name).containers;
     const containers = (await this.#services.get(name)?.containers?.end()) ?? recallContainers(record);
     await endContainers(record, containers, graceUntil, (text) => this.#options.onTrouble(name, text));
-    await this.#services.get(name)?.orders?.judged();
+    if (place !== undefined)
+      await (this.#services.get(name)?.orders?.judged() ?? this.#endNotedOrders(name, place));
     await this.#services.get(name)?.delegation?.verifyEnded();
     await this.#places.leftWork.verifyEnded(name);
     await this.#services.get(name)?.guard.end();
@@ -255,6 +257,18 @@ export class ServiceStops {
     this.#escapes.remove(name);
     await endOtherGuards(cgroups[0], this.#places.guards, null, this.guardsOfOthers(name));
     this.#places.forget(name, place);
+  }
+
+  #endNotedOrders(name: string, { unit, cgroup }: UnitCgroup): Promise<void> {
+    const { runtimeDirectory, onTrouble } = this.#options;
+    return endNotedOrders({
+      name,
+      cgroup,
+      runtimeDirectory,
+      tag: tagOf(runtimeDirectory, name),
+      startTimeout: this.#reservations.stopTimeoutOf(unit) ?? KILL_MS,
+      warn: (text) => onTrouble(name, text),
+    });
   }
 
   /** The pids of other services' guards, which `endOtherGuards` can skip. */

@@ -136,6 +136,8 @@ test("an init script may have systemd start the unit of its package, unless the 
 });
 
 const WRAP = { type: "unit", name: NAME, unit: "wrap.service", startTimeout: 20_000, isHard: true };
+const UNLISTED = { spec: WRAP };
+const LISTED = { spec: { ...WRAP, mayNotOrder: true } };
 
 async function install(start: string, head = ""): Promise<void> {
   const stop = "ExecStopPost=true";
@@ -153,10 +155,7 @@ test("G14: a unit without a process needs the word too, for a call in its text o
   assert.match(String((await driver.ask("task-fault", asked)).value), /start demo\.service, .*add --force/);
   await machine.write("/run/hides", `system q(${CALLS})`);
   await install("perl /run/hides");
-  assert.match(
-    String((await driver.ask("start", { spec: { ...WRAP, mayNotOrder: true } })).value),
-    ORDERS_DEMO,
-  );
+  assert.match(String((await driver.ask("start", LISTED)).value), ORDERS_DEMO);
   assert.equal((await driver.ask("stop")).value, null);
   assert.equal(await property("ActiveState"), "inactive");
   assert.equal((await driver.ask("start", { spec: WRAP })).value, null);
@@ -166,7 +165,7 @@ test("G14: such a unit is refused too if its start leaves a daemon that gives th
   await machine.write("/run/hides", `fork or system q(until [ -e /run/now ]; do sleep 0.1; done; ${CALLS})`);
   await install("perl /run/hides");
   const driver = newDriver();
-  assert.equal((await driver.ask("start", { spec: { ...WRAP, mayNotOrder: true } })).value, null);
+  assert.equal((await driver.ask("start", LISTED)).value, null);
   await machine.write("/run/now", "");
   await until("the refusal", () => driver.exits.length > 0);
   assert.match(driver.exits[0]!.why, ORDERS_DEMO);
@@ -174,27 +173,40 @@ test("G14: such a unit is refused too if its start leaves a daemon that gives th
   await until("the end of its order", async () => (await property("ActiveState")) === "inactive");
 });
 
-test("G14: the next daemon refuses such a unit for an order that the last one has seen", async () => {
+/** Ends the daemon after a start has given its order. That start goes on once /run/on exists. */
+async function crashInStart(): Promise<Driver> {
   await machine.write(
     "/run/hides",
     `system q(${CALLS}; : >/run/now; until [ -e /run/on ]; do sleep 0.1; done)`,
   );
   await install("perl /run/hides");
-  const order = { spec: { ...WRAP, mayNotOrder: true } };
-  void newDriver().ask("start", order);
+  void newDriver().ask("start", LISTED);
   await until("the order", () => has("/run/now"));
   await machine.tryRun(["pkill", "-KILL", "-f", "unitdriver"]);
   const next = newDriver();
   assert.deepEqual((await next.ask("running")).value, [NAME]);
-  const adopted = next.ask("start", { ...order, adopt: true });
+  return next;
+}
+
+test("G14: the next daemon ends an order that the last one has seen, if it stops that unit", async () => {
+  const next = await crashInStart();
+  await machine.write("/run/on", "");
+  await until(
+    "the end of the start",
+    async () => !(await machine.tryRun(["pgrep", "-f", "^perl /run/hides"])).stdout,
+  );
+  assert.equal((await next.ask("kill")).value, null);
+  assert.equal(await property("ActiveState"), "inactive");
+});
+
+test("G14: it refuses that unit if it adopts it", async () => {
+  const next = await crashInStart();
+  const adopted = next.ask("start", { ...LISTED, adopt: true });
   await sleep(2000);
   await machine.write("/run/on", "");
   assert.match(String((await adopted).value), ORDERS_DEMO);
   assert.equal(await property("ActiveState"), "inactive");
 });
-
-const UNLISTED = { spec: WRAP };
-const LISTED = { spec: { ...WRAP, mayNotOrder: true } };
 
 /** Its start gives an order only while /run/now exists. */
 async function installSwitched(): Promise<void> {
