@@ -31,7 +31,11 @@ async function check(path: string, force: boolean) {
   if (!force) throw invalid(path, verdict.problems);
   return {
     document,
-    warnings: [...warnings, ...verdict.problems.map((each) => describeProblem(path, each))],
+    warnings: [
+      ...warnings,
+      ...verdict.problems.map((each) => describeProblem(path, each)),
+      `with hard proofs, such a member runs only after: leasehold apply -f ${path} --force`,
+    ],
   };
 }
 

@@ -13,6 +13,7 @@ const causes = enumeration<Cause>("cause", {
   "address-conflict": 8,
   "not-clear": 9,
   unguarded: 10,
+  refused: 11,
 });
 
 interface Caused {

@@ -258,18 +258,21 @@ export function reportState(context: ReportContext, localGroups: readonly LocalG
     const mine = isOurs(basis, lease) && mayServe(basis, local, context.now) && local.token === lease.token;
     // A long start reports each step that lasts, or `status` would name a wait that is over.
     const isStepLong = state === "starting" && context.now - local.whySince >= PASSING_TTLS * basis.ttl;
+    const cause = state === "restarting" && local.gaveUp?.cause === "unguarded" ? "refused" : local.cause;
+    const told = lease?.of.report?.cause;
     const outdated = failing
       ? hasNewCause(local, lease, basis.view.level)
       : ((isStepLong || (state === "stopping" && local.isDelayed)) &&
           lease?.of.report?.reason !== local.why) ||
-        (local.cause === "unguarded" && lease?.of.report?.cause === "other");
+        (cause === "unguarded" && told === "other") ||
+        (cause === "refused" && (told ?? cause) !== cause);
     if (!mine || state === null || (lease.reported === state && lease.failing === failing && !outdated)) {
       settled(proposals, key);
       continue;
     }
     if (passing.has(state) && context.now - local.since < PASSING_TTLS * basis.ttl) continue;
     const { token, why: reason } = local;
-    const content = `${token} ${state} ${reason}`;
+    const content = `${token} ${state} ${cause} ${reason}`;
     const unwell = failing ? ({ failing: true } as const) : {};
     if (isPending(proposals, key, content, context.now)) continue;
     const commands: Command[] = [
@@ -281,7 +284,7 @@ export function reportState(context: ReportContext, localGroups: readonly LocalG
         state,
         reason,
         ...unwell,
-        ...causeAt(basis.view.level, local.cause),
+        ...causeAt(basis.view.level, cause),
       },
     ];
     together.push({ local, item: { key, content, commands } });

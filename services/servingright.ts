@@ -194,16 +194,26 @@ const passingOn = ({ plannedSuccessor }: LeaseView): string =>
 const whyGivenUp = ({ why, cause }: NonNullable<LocalGroup["gaveUp"]>, revision: number): string =>
   cause === "wrong-everywhere" ? `${why} ${inRevision(revision)}` : why;
 
-/** A revision may have corrected a refused member while its stop failed (G14). */
-function causeNow(cause: Cause, { name, spec }: LocalGroup, { groups }: LedgerView): Cause {
+/** A revision may have corrected a refused member while its stop failed, or an operator under maintenance (G14). */
+function causeNow(
+  cause: Cause,
+  { name, spec }: LocalGroup,
+  { groups }: LedgerView,
+  { of }: LeaseView,
+): Cause {
   if (cause !== "unguarded" || spec === null) return cause;
-  return sameShape(spec, groups.get(name) ?? spec) ? cause : "wrong-here";
+  const isLifted = of.report?.cause === "refused" && !of.refusedOn?.some((node) => node === of.holder?.node);
+  return sameShape(spec, groups.get(name) ?? spec) && !isLifted ? cause : "wrong-here";
 }
 
 const givenUp = ({ view }: ServingBasis, local: LocalGroup, lease: LeaseView): Leaving | null =>
   local.gaveUp === null || local.token !== lease.token
     ? null
-    : because(whyGivenUp(local.gaveUp, view.revision), true, causeNow(local.gaveUp.cause, local, view));
+    : because(
+        whyGivenUp(local.gaveUp, view.revision),
+        true,
+        causeNow(local.gaveUp.cause, local, view, lease),
+      );
 
 function shouldLeave(
   basis: ServingBasis,

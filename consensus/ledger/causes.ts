@@ -19,6 +19,8 @@ export type Cause =
   | "wrong-here"
   /** A member has run work outside its guard, and each start would do so again (G14). Only from level 4 on. */
   | "unguarded"
+  /** In a Report: that has happened under maintenance, so the Release must wait. Only from level 4 on. */
+  | "refused"
   /** An agent rejects its parameters, so a start is in vain on every node. */
   | "wrong-everywhere"
   /** A check fails, and neither a restart nor a move is left to try. */
@@ -44,7 +46,7 @@ export const PHRASES = {
   "left-running": "it is left running, because no other node can take it now",
   "check-untried": "its new check has never succeeded",
   "address-conflict": "two machines have one address",
-} as const satisfies Record<Exclude<Cause, "other" | "not-clear" | "unguarded">, string>;
+} as const satisfies Record<Exclude<Cause, "other" | "not-clear" | "unguarded" | "refused">, string>;
 
 /** An Unfit, a Report, or a Release and its proof. Only what was proposed below level 4 has no `cause`. */
 export type Explained = { readonly cause?: Cause } & (

@@ -24,13 +24,25 @@ export function diskOf(member: MemberSpec | (Resource & { readonly type: "resour
 export const isBind = ({ parameters: { options = "" } }: Resource): boolean =>
   /(^|,)r?bind(,|$)/.test(options);
 
+const OF_DISKS = /^(ext[234]|xfs|btrfs|f2fs|jfs|reiserfs|vfat|exfat|ntfs3?)$/;
+const NO_PATH = /^($|-|[A-Z]+=)/;
+
+const typeOf = ({ parameters, args }: Resource): string =>
+  parameters.type ?? parameters.fstype ?? args[2] ?? "";
+
+/** Agents run in the root folder, so a path works there without its first slash. */
+const fromRoot = (path: string): string =>
+  path.startsWith("/") ? path : `/${path.replace(/^(\.\.?\/)+/, "")}`;
+
 /** Null unless the member mounts. The script of Linux-HA takes the parameters of the agent as arguments. */
 export function mountOf(resource: Resource): { readonly source: string; readonly at: string } | null {
   const { kind, subject, parameters, args } = resource;
   if (kind !== "filesystem" && !/(^|[:/])Filesystem$/.test(subject)) return null;
   const ofAgent = kind === "lsb" ? args : [parameters.device, parameters.directory];
   const [source = "", at = ""] = kind === "filesystem" ? [subject, parameters.at] : ofAgent;
-  return at.startsWith("/") ? { source: isBind(resource) ? "" : source, at } : null;
+  if (at === "") return null;
+  const isPath = /^(\.\.?|dev)\//.test(source) || (OF_DISKS.test(typeOf(resource)) && !NO_PATH.test(source));
+  return { source: isBind(resource) ? "" : isPath ? fromRoot(source) : source, at: fromRoot(at) };
 }
 
 /** No copy takes these names over. Any other may go by content, by order, by a slot or by a link (X10). */
@@ -41,7 +53,7 @@ export const FIXED_NAME =
 export function mountedNameOf(resource: Resource): string {
   const source = mountOf(resource)?.source ?? "";
   // Two slashes begin a share of SMB, unless they come from a path such as "$ROOT/dev/sdb".
-  const type = resource.parameters.type ?? resource.parameters.fstype ?? resource.args[2] ?? "";
+  const type = typeOf(resource);
   const isLocal = /^(auto)?$/.test(type) ? /^\/\/(dev)?\//.test(source) : !/cifs|smb/.test(type);
   if (isLocal && source.startsWith("//")) return source;
   return /^(\/[^/]|[A-Z]+=|-[LU]|--(uuid|label))/.test(source) ? source : "";

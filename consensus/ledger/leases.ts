@@ -157,7 +157,7 @@ export function release(ledger: Ledger, at: EntryPosition, command: CommandOf<"r
   const proof = proofOf(command, at);
   const failures = failed ? new Map(lease.failures).set(session.node, token) : lease.failures;
   if (proof.kind === "released" && hasCause(proof, "found-active")) recordStart(ledger, lease.group, session);
-  const refusal = command.cause === "unguarded" && { refusedOn: [...(lease.refusedOn ?? []), session.node] };
+  const refusal = command.cause === "unguarded" && { refusedOn: withRefusal(lease, session) };
   const heir = endsPromise(command) ? null : lease.heir;
   const succession = afterHolder(ledger, { ...lease, failures, heir, ...refusal }, proof);
   if (heir !== lease.heir) forgetTimings(ledger);
@@ -167,6 +167,8 @@ export function release(ledger: Ledger, at: EntryPosition, command: CommandOf<"r
     ...closeSuperseded(ledger, session.node),
   ];
 }
+
+const withRefusal = ({ refusedOn = [] }: Lease, { node }: SessionId) => [...new Set([...refusedOn, node])];
 
 function proofOf(command: CommandOf<"release">, { index }: EntryPosition): Proof {
   const { session, token, evidence, cause, revision } = command;
@@ -258,6 +260,13 @@ export function report(ledger: Ledger, command: CommandOf<"report">): LedgerEven
   ) {
     return refuse(command, "duplicate", `${group} has been reported as ${state} already.`);
   }
-  putLease(ledger, { ...fit.lease, report: reportOf(command) });
+  const { lease } = fit;
+  // The session may end before the Release, which then has no cause (G14).
+  const refusal = cause === "refused" &&
+    known?.cause !== cause && {
+      failures: new Map(lease.failures).set(session.node, lease.token),
+      refusedOn: withRefusal(lease, session),
+    };
+  putLease(ledger, { ...lease, report: reportOf(command), ...refusal });
   return [{ type: "reported", group, session, state, reason }];
 }

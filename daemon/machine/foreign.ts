@@ -5,7 +5,7 @@
 
 import { resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { allowedTo, ORDERS } from "../../consensus/ledger/allowances.ts";
+import { mayNotOrder } from "../../consensus/ledger/allowances.ts";
 import {
   addressesOf,
   type ClusterDocument,
@@ -222,7 +222,7 @@ export function reservationsOf({ nodes, groups }: ClusterDocument, self: string)
             name: `${group.name}.${member.name}`,
             times,
             ...(group.proofs === "hard" && { hasHardProofs: true }),
-            ...(allowedTo(group, member.name).includes(ORDERS) && { mayOrder: true as const }),
+            ...(!group.accepts.includes("guard") && { mayNotOrder: mayNotOrder(group, member.name) }),
             ...mountsOf(services.slice(0, index)),
           },
         ];

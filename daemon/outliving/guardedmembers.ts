@@ -140,7 +140,7 @@ function hasItsTextsHere(group: GroupSpec, member: MemberSpec, states: readonly 
 }
 
 /** Whether a node would be unfit for the member, or refuse its start, if it were listed. */
-export async function showsFault(
+async function showsFault(
   { groups }: ClusterDocument,
   group: GroupSpec,
   member: MemberSpec,

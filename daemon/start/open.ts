@@ -95,16 +95,10 @@ export function putFirst({ urgent }: NodeFile, log: Logger, session: "first" | "
 }
 
 /** Loads the checks of `apply` only if they have something to list. */
-async function withListedMembers(first: ClusterDocument, note: StartDeps["note"]): Promise<ClusterDocument> {
+async function withListedMembers(first: ClusterDocument): Promise<ClusterDocument> {
   if (first.groups.every(({ accepts }) => accepts.includes("guard"))) return first;
   const { withFirstMembers } = await import("../outliving/firstdocument.ts");
-  return withFirstMembers(first).catch((error) => {
-    note(
-      "warn",
-      `the members of the first document were not judged (${messageOf(error)}); apply it with --force`,
-    );
-    return first;
-  });
+  return withFirstMembers(first);
 }
 
 /** Opens the store and the audit file, and chooses the incarnation. */
@@ -120,7 +114,7 @@ export async function openStorage({ file, note }: Pick<StartDeps, "file" | "note
     note("warn", `the audit file cannot be written, so decisions are missing from it: ${messageOf(error)}`),
   );
   const mayFound = stored.document === file.cluster.document;
-  const listedBootstrap = mayFound ? await withListedMembers(stored.document, note) : undefined;
+  const listedBootstrap = mayFound ? await withListedMembers(stored.document) : undefined;
   return { ...stored, store, contents, incarnation, audit, move, listedBootstrap };
 }
 

@@ -920,7 +920,10 @@ export namespace leasehold {
             LEDGER_CAUSE_NOT_CLEAR = 9,
 
             /** LEDGER_CAUSE_UNGUARDED value */
-            LEDGER_CAUSE_UNGUARDED = 10
+            LEDGER_CAUSE_UNGUARDED = 10,
+
+            /** LEDGER_CAUSE_REFUSED value */
+            LEDGER_CAUSE_REFUSED = 11
         }
 
         /**

@@ -2551,6 +2551,7 @@ export const leasehold = $root.leasehold = (() => {
          * @property {number} LEDGER_CAUSE_ADDRESS_CONFLICT=8 LEDGER_CAUSE_ADDRESS_CONFLICT value
          * @property {number} LEDGER_CAUSE_NOT_CLEAR=9 LEDGER_CAUSE_NOT_CLEAR value
          * @property {number} LEDGER_CAUSE_UNGUARDED=10 LEDGER_CAUSE_UNGUARDED value
+         * @property {number} LEDGER_CAUSE_REFUSED=11 LEDGER_CAUSE_REFUSED value
          */
         v1.LedgerCause = (function() {
             const valuesById = $Object.create(null), values = $Object.create(valuesById);
@@ -2565,6 +2566,7 @@ export const leasehold = $root.leasehold = (() => {
             values[valuesById[8] = "LEDGER_CAUSE_ADDRESS_CONFLICT"] = 8;
             values[valuesById[9] = "LEDGER_CAUSE_NOT_CLEAR"] = 9;
             values[valuesById[10] = "LEDGER_CAUSE_UNGUARDED"] = 10;
+            values[valuesById[11] = "LEDGER_CAUSE_REFUSED"] = 11;
             return values;
         })();
 
@@ -2826,6 +2828,10 @@ export const leasehold = $root.leasehold = (() => {
                     case "LEDGER_CAUSE_UNGUARDED":
                     case 10:
                         message.cause = 10;
+                        break;
+                    case "LEDGER_CAUSE_REFUSED":
+                    case 11:
+                        message.cause = 11;
                         break;
                     default:
                         if (typeof object.cause === "number" && (object.cause | 0) === object.cause)
@@ -12057,6 +12063,10 @@ export const leasehold = $root.leasehold = (() => {
                         case 10:
                             message.cause = 10;
                             break;
+                        case "LEDGER_CAUSE_REFUSED":
+                        case 11:
+                            message.cause = 11;
+                            break;
                         default:
                             if (typeof object.cause === "number" && (object.cause | 0) === object.cause)
                                 message.cause = object.cause;
@@ -12836,6 +12846,10 @@ export const leasehold = $root.leasehold = (() => {
                         case "LEDGER_CAUSE_UNGUARDED":
                         case 10:
                             message.cause = 10;
+                            break;
+                        case "LEDGER_CAUSE_REFUSED":
+                        case 11:
+                            message.cause = 11;
                             break;
                         default:
                             if (typeof object.cause === "number" && (object.cause | 0) === object.cause)
@@ -35198,6 +35212,10 @@ export const leasehold = $root.leasehold = (() => {
                         case 10:
                             message.cause = 10;
                             break;
+                        case "LEDGER_CAUSE_REFUSED":
+                        case 11:
+                            message.cause = 11;
+                            break;
                         default:
                             if (typeof object.cause === "number" && (object.cause | 0) === object.cause)
                                 message.cause = object.cause;
@@ -36666,6 +36684,10 @@ export const leasehold = $root.leasehold = (() => {
                     case "LEDGER_CAUSE_UNGUARDED":
                     case 10:
                         message.cause = 10;
+                        break;
+                    case "LEDGER_CAUSE_REFUSED":
+                    case 11:
+                        message.cause = 11;
                         break;
                     default:
                         if (typeof object.cause === "number" && (object.cause | 0) === object.cause)

@@ -35,8 +35,8 @@ export interface Reservation {
   readonly times: { readonly start: Millis; readonly stop: Millis } | null;
   /** No takeover relies on its guard. */
   readonly hasHardProofs?: boolean;
-  /** An operator has allowed its orders (G14). */
-  readonly mayOrder?: true;
+  /** Whether its orders need an operator's word (G14). Absent without hard proofs. */
+  readonly mayNotOrder?: boolean;
   /** Where the earlier members of its group mount, except from the network. */
   readonly mounts?: readonly string[];
   /** A part that a trigger starts. It may be a long task, so it keeps its timeouts and nothing waits for it. */
@@ -206,8 +206,9 @@ export class Reservations {
     else rmSync(cleansUp, { force: true });
   }
 
-  mayOrder(unit: string): boolean {
-    return this.#wanted.get(unit)?.mayOrder === true;
+  /** As of the newest revision, if that has an opinion. */
+  mayNotOrder(unit: string): boolean | undefined {
+    return this.#wanted.get(unit)?.mayNotOrder;
   }
 
   hasHardProofs(unit: string): boolean {

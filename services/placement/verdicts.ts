@@ -41,7 +41,7 @@ export const isRefusedOn = ({ refusedOn }: Lease, node: NodeId): boolean =>
 /** Why no node may follow the last holder; or null. Nothing proves the end of all of a refused member's work (G14). */
 export function whyHeldByRefusal(lease: Lease): string | null {
   const { group, state, stopped } = lease;
-  if (state !== "vacant" || stopped?.kind !== "released" || stopped.cause !== "unguarded") return null;
+  if (state !== "vacant" || stopped?.kind !== "released") return null;
   const { node } = stopped.session;
   if (!isRefusedOn(lease, node)) return null;
   return (

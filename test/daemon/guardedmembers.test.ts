@@ -57,16 +57,13 @@ test("G8: the next revision lists an older member that would pass as new", async
     assert.equal(await listed(doubtful), false, doubtful);
 });
 
-test("G8: a founder lists the members with hard proofs, also those whose files it lacks", async () => {
-  const listed = async (members: string, proofs: string) =>
-    (await withFirstMembers(documentOf(yamlWith(members, proofs)))).groups[0]!.guarded;
-  const plain = "{command: [sleep, infinity], name: plain}";
-  assert.deepEqual(await listed(`${plain}, {command: [systemd-run, server]}`, "proofs: hard"), ["plain"]);
-  assert.equal(await listed(plain, "proofs: any"), undefined);
-  const absent = "{unit: only-on-others.service, name: a}, {lsb: only-on-others, name: b}";
-  assert.deepEqual(await listed(absent, "proofs: hard"), ["a", "b"]);
-  const onDisk = "{filesystem: /dev/sdb, at: /srv/d}, {command: [/srv/d/run], name: c}";
-  assert.deepEqual(await listed(onDisk, "proofs: hard"), ["c"]);
+test("G8: a founder lists each member with hard proofs, whatever its own files show", () => {
+  const listed = (members: string, proofs: string) =>
+    withFirstMembers(documentOf(yamlWith(members, proofs))).groups[0]!.guarded;
+  const members =
+    "{unit: absent.service, name: a}, {lsb: absent, name: b}, {command: [systemd-run, x], name: c}";
+  assert.deepEqual(listed(members, "proofs: hard"), ["a", "b", "c"]);
+  assert.equal(listed(members, "proofs: any"), undefined);
 });
 
 test("G8: a node is unfit once the script of such a member runs a container", async (t) => {

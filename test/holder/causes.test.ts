@@ -4,6 +4,7 @@ import { test } from "node:test";
 import { type Cause, hasCause, isWrongIn, PHRASES } from "../../consensus/ledger/causes.ts";
 import { currentSession } from "../../consensus/ledger/query.ts";
 import { type GroupSpec, groupName } from "../../consensus/ledger/types.ts";
+import { whyHeldByRefusal } from "../../services/placement/verdicts.ts";
 import { resourcesIn } from "../../services/resources.ts";
 import type { Finding } from "../../services/types.ts";
 import { groupWith } from "../services/resources/documents.ts";
@@ -212,3 +213,31 @@ for (const when of ["runs", "starts"])
     world.pass(10 * TTL);
     assert.deepEqual([world.lease().state, world.lease().refusedOn], ["vacant", [SELF]]);
   });
+
+function refusedUnderMaintenance(): World {
+  const world = serving(4, withServer());
+  world.commit({ type: "maintain", group, on: true, by: "ada" });
+  world.feed({ type: "service-exited", group, member: "server", why: "", cause: "unguarded" });
+  world.pass(TTL);
+  return world;
+}
+
+test("G14: a refusal under maintenance outlasts the session", () => {
+  const world = refusedUnderMaintenance();
+  world.pass(2 * TTL, false);
+  world.expire();
+  assert.equal(world.lease().state, "orphaned");
+  world.session = { ...world.session, number: 2 };
+  world.contact();
+  world.pass(10 * TTL);
+  assert.match(String(whyHeldByRefusal(world.lease())), /has refused it/);
+});
+
+test("G14: the operator's word during that maintenance holds at its end", () => {
+  const world = refusedUnderMaintenance();
+  world.commit({ type: "forgive", group, node: SELF });
+  world.pass(TTL);
+  world.commit({ type: "maintain", group, on: false, by: "ada" });
+  world.pass(10 * TTL);
+  assert.deepEqual([world.lease().state, whyHeldByRefusal(world.lease())], ["vacant", null]);
+});

@@ -23,7 +23,13 @@ import {
 } from "./anyvalues.ts";
 
 const state = fc.constantFrom<GroupState>("starting", "running", "stopping", "stop-failed", "restarting");
-const cause = fc.constantFrom("other", "not-clear", "unguarded", ...(Object.keys(PHRASES) as Cause[]));
+const cause = fc.constantFrom(
+  "other",
+  "not-clear",
+  "unguarded",
+  "refused",
+  ...(Object.keys(PHRASES) as Cause[]),
+);
 const unfit = fc.oneof(
   record({ group: anyGroup, reason: text }),
   record({ group: anyGroup, reason: text, cause }),

@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { type TestContext, test } from "node:test";
 import { setImmediate as turn } from "node:timers/promises";
+import { mountOf as memberMountOf, mountedNameOf } from "../../consensus/ledger/disks.ts";
 import { ANYWHERE } from "../../consensus/ledger/ties.ts";
 import { agentPath } from "../../services/agents/resources/path.ts";
 import { mountsOfMachine } from "../../services/agents/storage/bootmounts.ts";
@@ -322,4 +323,14 @@ test("X12: a mount that waits for a service or an access is not the machine's, u
     mountsOfMachine(etc).map(({ where }) => where),
     ["/line", "/backup", "/unit"],
   );
+});
+
+test("X10: the agent Filesystem names its disk also by paths without their first slash", () => {
+  const mounted = (params: string) => {
+    const resource = resourceOf(`{ocf: "heartbeat:Filesystem", params: {${params}}}`);
+    return [mountedNameOf(resource), memberMountOf(resource)?.at];
+  };
+  assert.deepEqual(mounted("device: dev/sdb, directory: srv/data"), ["/dev/sdb", "/srv/data"]);
+  assert.deepEqual(mounted("device: ./disk.img, directory: /srv, fstype: ext4"), ["/disk.img", "/srv"]);
+  assert.deepEqual(mounted("device: pool/data, directory: /srv, fstype: zfs"), ["", "/srv"]);
 });

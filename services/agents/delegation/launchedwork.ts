@@ -33,7 +33,7 @@ const UNREAD =
 interface Watched {
   readonly spec: { readonly name: string };
   readonly runtimeDirectory: string;
-  readonly leftWork: LeftWork;
+  readonly leftWork: Pick<LeftWork, "record">;
   warn(text: string): void;
 }
 

@@ -35,6 +35,8 @@ export interface Asked {
   readonly units: readonly string[];
   /** Those that the units pull in. */
   readonly tasks: readonly string[];
+  /** Those of the units for which the member is refused. They are not the machine's, even if they are enabled. */
+  readonly refused?: readonly string[];
 }
 
 /** Any other may have prepared the machine, as a package's firewall does. */
@@ -50,7 +52,7 @@ async function tasksAtWork(runtimeDirectory: string, tasks: readonly string[]): 
 /** Stops those that still run, unless the machine has a use of its own for them. Returns their names. */
 export async function stopLeftUnits(
   runtimeDirectory: string,
-  { units, tasks }: Asked,
+  { units, tasks, refused = [] }: Asked,
   timeout: Millis,
 ): Promise<string[]> {
   const ofUsers = await stopUserUnits(await unneededAmong(units.flatMap(userUnitNamed)), timeout);
@@ -66,7 +68,7 @@ export async function stopLeftUnits(
       ...connectionsOf(await closedAmong(templates)),
     ];
     const idle = tasks.filter((unit) => !atWork.includes(unit));
-    const ended = await stopSystemUnits(atWork, idle, timeout);
+    const ended = await stopSystemUnits(atWork, idle, refused, timeout);
     if (ended.length === 0) break;
     if (round === STOP_ROUNDS) throw new Error(`something starts ${ended.join(", ")} again`);
     for (const unit of ended) stopped.add(unit);
@@ -84,6 +86,7 @@ export async function stopLeftUnits(
 async function stopSystemUnits(
   asked: readonly string[],
   idle: readonly string[],
+  refused: readonly string[],
   timeout: Millis,
 ): Promise<string[]> {
   const others = [...asked, ...idle].filter((unit) => !hasOwnGuard(unit));
@@ -93,7 +96,7 @@ async function stopSystemUnits(
   const isAtWork = (unit: string, { busy, active }: UnitState): boolean =>
     busy || !["inactive", "failed"].includes(active) || isPopulated(cgroupsOf(unit));
   let left = [...states].flatMap(([unit, state]) =>
-    isAtWork(unit, state) && !isMachinesOwn(unit, state) ? unit : [],
+    isAtWork(unit, state) && (refused.includes(unit) || !isMachinesOwn(unit, state)) ? unit : [],
   );
   const users = new Map(await Promise.all(left.map(async (unit) => [unit, await usersOf(unit)] as const)));
   // What a spared unit needs is spared too.

@@ -4,12 +4,17 @@
  */
 import type { Millis } from "../../../consensus/core/types.ts";
 import { hasOwnGuard } from "../reserved.ts";
-import { hasBootedBy, hasSystemd, systemctl } from "../systemctl.ts";
+import { hasSystemd, systemctl } from "../systemctl.ts";
 import { monotonicNow, plainStates, type UnitState } from "../unit.ts";
 import { isOfBoot, listProperty, property } from "../unitstate.ts";
 import { makesLastingUnit, namesToStart, unitsStartedBy } from "./askedunits.ts";
 import { isHelper, isOfSystem } from "./begununits.ts";
 import { allLinks, disableSince, type Link } from "./enabledunits.ts";
+import { refuseLaunched } from "./launchedwork.ts";
+import { type Launcher, launcherAskedBy, OF_USERS } from "./launchers.ts";
+import type { Request, Requester } from "./requests.ts";
+import { maySkipBoot } from "./runhistory.ts";
+import { servicesOrderedBy } from "./supervised.ts";
 import { describeLaterUnleased, handOver, handOvers, type Unleased } from "./unleased.ts";
 import { isUsersOrder } from "./userunits.ts";
 
@@ -57,15 +62,6 @@ async function startsAtEachBoot(
     if (isOfBoot(owner) || (await startsAtEachBoot(owner, links, [...below, unit]))) return true;
   }
   return false;
-}
-
-const CONDITION = /^\s*((Condition|Assert)\w+|ExecCondition)\s*=\s*\S/m;
-
-/** An enabled unit that was down after the boot, and has a condition which the member may have made true. */
-async function maySkipBoot(unit: string, state: UnitState, since: Millis): Promise<boolean> {
-  const hasRun = state.stoppedAt >= since || (state.active !== "inactive" && state.startedAt < since);
-  if (hasRun || state.triggers.length > 0 || !(await hasBootedBy(since))) return false;
-  return CONDITION.test(await systemctl(["cat", "--", unit]).catch(() => ""));
 }
 
 /** A target of the boot also starts what has been linked to it since. */
@@ -117,6 +113,8 @@ export async function ordersIn(steps: readonly string[], own: readonly string[])
   const named = unitsStartedBy(steps).filter((unit) => !own.includes(stemOf(unit)));
   const units = await orderedAmong(named, { own, since: monotonicNow() }).catch(() => []);
   const ofNewUnits = handOvers(steps, ITS_STOP_ENDS_ALL).filter(({ name }) => name.startsWith("system"));
+  if (steps.some((step) => launcherAskedBy(step)?.name === "run0"))
+    ofNewUnits.push(handOver("run0", ITS_STOP_ENDS_ALL));
   return [...units.map(orderOf), ...ofNewUnits].map((each) => ({ ...each, isOrder: true }));
 }
 
@@ -127,12 +125,39 @@ export interface Order {
   readonly units: readonly string[];
 }
 
+/** A user's systemd is judged by the call alone, and a job of `at` is set aside. */
+export function launcherOrderedBy(words: readonly string[]): Launcher | undefined {
+  const launcher = launcherAskedBy(words.join(" "));
+  return launcher === undefined || launcher.name in OF_USERS || launcher.name === "at" ? undefined : launcher;
+}
+
+type Member = Pick<Requester, "name" | "runtimeDirectory" | "warn">;
+
+/** Only the work shows whether a server of tmux or a supervisor is the member's own. */
+async function hasLaunched(
+  launcher: Launcher,
+  { words, ids, begunAt }: Request,
+  member: Member,
+): Promise<boolean> {
+  const request = { since: begunAt, services: servicesOrderedBy(words, ids[0]) };
+  // The member's own stop may end that work, and the refusal holds the group for the rest.
+  const watched = { ...member, spec: member, leftWork: { record() {} } };
+  return (await refuseLaunched(new Map([[launcher, request]]), watched)) !== null || launcher.name === "run0";
+}
+
 /** Null if the call is no order. A link that would hide it next time is removed. Throws if systemd does not answer. */
-export async function orderIn(call: readonly string[], caller: Caller): Promise<Order | null> {
-  const ordered = await orderedAmong(namesToStart(call), caller);
+export async function orderIn(call: Request, caller: Caller, member: Member): Promise<Order | null> {
+  const { words } = call;
+  const ordered = await orderedAmong(namesToStart(words), caller);
   const units = ordered.filter((unit) => !isPattern(unit));
   await disableSince(units, caller.since).catch(() => []);
   if (ordered[0] !== undefined) return { why: describeLaterUnleased(orderOf(ordered[0])), units };
-  const client = isUsersOrder(call) ? "systemctl --user" : makesLastingUnit(call) ? "systemd-run" : null;
-  return client && { why: describeLaterUnleased(handOver(client, ITS_STOP_ENDS_ALL)), units };
+  const handedTo = (client: string): Order => ({
+    why: describeLaterUnleased(handOver(client, ITS_STOP_ENDS_ALL)),
+    units,
+  });
+  if (isUsersOrder(words)) return handedTo("systemctl --user");
+  if (makesLastingUnit(words)) return handedTo("systemd-run");
+  const launcher = launcherOrderedBy(words);
+  return launcher && (await hasLaunched(launcher, call, member)) ? handedTo(launcher.name) : null;
 }

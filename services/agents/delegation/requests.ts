@@ -37,7 +37,9 @@ import { guestServerAskedBy } from "./guests.ts";
 import { LAUNCH_MS } from "./launchedwork.ts";
 import { launcherAskedBy, OF_USERS } from "./launchers.ts";
 import { OrderedUnits } from "./orderedunits.ts";
+import { launcherOrderedBy } from "./orders.ts";
 import type { Trial } from "./resource.ts";
+import { noteRuns } from "./runhistory.ts";
 import { isUsersOrder, nameOfUserUnit, namesOrderedBy, userUnitsOrdered } from "./userunits.ts";
 
 const FIRST_LOOK_MS: Millis = 50;
@@ -219,6 +221,7 @@ export function watchRequests(
   strangers: readonly string[] = [],
 ): RequestWatch {
   const { name, runtimeDirectory, lasts, seen, warn } = caller;
+  noteRuns();
   const before = new Map([...older].filter(([unit]) => !caller.ofOthers.includes(unit)));
   const since = monotonicNow() - (bootNow() - beganAt);
   const until = beganAt + lasts;
@@ -268,8 +271,9 @@ export function watchRequests(
   }
   function heard({ words, ids, begunAt, pid, isOfUnit }: Request): void {
     const call = { words, ids, begunAt, pid, isOfUnit };
-    if (hasSystemd() && (isOrder(words) || isUsersOrder(words))) {
-      if (!isOfUnit) judge(call);
+    const isOfSystemd = hasSystemd() && (isOrder(words) || isUsersOrder(words));
+    if (!isOfUnit && (isOfSystemd || launcherOrderedBy(words))) judge(call);
+    if (isOfSystemd) {
       unwatched.add(call);
       aftermath.follow(call);
     }

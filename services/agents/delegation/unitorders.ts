@@ -8,7 +8,7 @@ import { unguarded } from "../../resources.ts";
 import { filesOf } from "../files.ts";
 import { attempt } from "../tags.ts";
 import { monotonicNow, type UnitState } from "../unit.ts";
-import { beginningOf, type UnitRuns, unitRuns } from "./begununits.ts";
+import { beginningOf } from "./begununits.ts";
 import { type Call, watchCalls } from "./calls.ts";
 import { stopLeftUnits } from "./leftunits.ts";
 import { LINK_MS, type Order, orderIn } from "./orders.ts";
@@ -20,6 +20,7 @@ import {
   resumeRequests,
   runsBefore,
 } from "./requests.ts";
+import { noteRuns, ranBefore } from "./runhistory.ts";
 
 const RETRY_MS: Millis = 1000;
 
@@ -30,7 +31,7 @@ interface Member extends Pick<Requester, "name" | "cgroup" | "runtimeDirectory" 
 export interface Starter extends Member {
   /** Aborted when the member's stop begins. */
   readonly over: AbortSignal;
-  /** A revision may give the word while the member runs. */
+  /** A revision may change that while the member runs. */
   mayOrder(): boolean;
   /** For an order outside the node's own start. */
   refuse(why: string): void;
@@ -42,13 +43,11 @@ function notedIn(file: string): OpenRequests[] {
   return lines.flatMap((line) => attempt<OpenRequests[]>(() => [JSON.parse(line)], []));
 }
 
-/** Spares what ran before the start. Only `running` tells that of a unit which the order has restarted. */
-async function endOrdered(
-  member: Member,
-  order: Order,
-  requests: OpenRequests,
-  running: UnitRuns,
-): Promise<void> {
+/** By systemd's clock. */
+const sinceOf = ({ beganAt }: OpenRequests): Millis => monotonicNow() - bootNow() + beganAt;
+
+/** Spares what ran before the start. */
+async function endOrdered(member: Member, order: Order, requests: OpenRequests): Promise<void> {
   const [units, tasks] = [new Set(order.units), new Set<string>()];
   const requester: Requester = {
     ...member,
@@ -65,30 +64,29 @@ async function endOrdered(
   await requestsNoted(member.name);
   const before = await runsBefore(requests.beganAt);
   const asked = {
-    units: [...units].filter((unit) => !before.has(unit) && !running.has(unit)),
+    units: [...units].filter((unit) => !before.has(unit) && !ranBefore(unit, sinceOf(requests))),
     tasks: [...tasks],
+    refused: order.units,
   };
   await stopLeftUnits(member.runtimeDirectory, asked, member.startTimeout);
 }
 
 /** The first order. Throws if systemd does not answer. */
-async function orderAmong({ beganAt, calls }: OpenRequests): Promise<Order | null> {
-  const caller = { own: [], since: monotonicNow() - bootNow() + beganAt };
-  for (const { words } of calls) {
-    const order = await orderIn(words, caller);
-    if (order !== null) return order;
-  }
-  return null;
+async function orderAmong(member: Member, requests: OpenRequests): Promise<Order | null> {
+  const caller = { own: [], since: sinceOf(requests) };
+  const orders = await Promise.all(requests.calls.map((call) => orderIn(call, caller, member)));
+  const found = orders.flatMap((order) => order ?? []);
+  return found[0] === undefined ? null : { why: found[0].why, units: found.flatMap(({ units }) => units) };
 }
 
 /** For a start that an earlier daemon has left, and that this one stops. Throws if systemd does not answer. */
 export async function endNotedOrders(member: Member): Promise<void> {
   const noted = notedIn(filesOf(member.runtimeDirectory, member.name).starting);
   const requests = { beganAt: noted[0]?.beganAt ?? 0, calls: noted.flatMap(({ calls }) => calls) };
-  const order = await orderAmong(requests);
+  const order = await orderAmong(member, requests);
   if (order === null) return;
   member.warn(`its last start is undone: ${order.why}`);
-  await endOrdered(member, order, requests, new Map());
+  await endOrdered(member, order, requests);
 }
 
 /** The node's own start while it lasts, with its calls by their text. */
@@ -115,6 +113,7 @@ export class OrderWatch {
   async cover(state: UnitState): Promise<void> {
     const { tag, startTimeout, over } = this.#member;
     const units = [state, ...state.parts.values()].filter((each) => state.endsBy ?? each.endsBy);
+    if (units.length > 0) noteRuns();
     await Promise.all(
       units.map(async ({ cgroup, names, endsBy, isOnDemand }) => {
         const atEachStart = endsBy !== undefined || !isOnDemand;
@@ -135,7 +134,6 @@ export class OrderWatch {
     const noted = isAdopted ? notedIn(starting) : [];
     const beganAt = noted[0]?.beganAt ?? bootNow();
     const calls = new Map(noted.flatMap((each) => each.calls).map((call) => [call.words.join(" "), call]));
-    const running = isAdopted ? new Map() : unitRuns();
     this.#ofStart = { beganAt, calls };
     this.#until = beganAt + 2 * this.#member.startTimeout;
     if (state !== null) await this.cover(state);
@@ -144,9 +142,9 @@ export class OrderWatch {
       await nextTurn();
       this.#ofStart = null;
       const requests = { beganAt, calls: [...calls.values()] };
-      const order = await orderAmong(requests);
+      const order = await orderAmong(this.#member, requests);
       if (order === null) return;
-      await this.#end(order, requests, running);
+      await this.#end(order, requests);
       throw unguarded(order.why);
     });
   }
@@ -185,16 +183,16 @@ export class OrderWatch {
   }
 
   async #judge(requests: OpenRequests): Promise<void> {
-    const order = await orderAmong(requests).catch(() => undefined);
+    const order = await orderAmong(this.#member, requests).catch(() => undefined);
     if (order === undefined && !this.#member.over.aborted)
       return wait(RETRY_MS, null, { ref: false }).then(() => this.#judge(requests));
     if (!order) return;
     this.#member.refuse(order.why);
-    await this.#end(order, requests, new Map());
+    await this.#end(order, requests);
   }
 
-  #end(order: Order, requests: OpenRequests, running: UnitRuns): Promise<void> {
-    return endOrdered(this.#member, order, requests, running).catch((error) =>
+  #end(order: Order, requests: OpenRequests): Promise<void> {
+    return endOrdered(this.#member, order, requests).catch((error) =>
       this.#member.warn(`what it has had systemd start may still run: ${messageOf(error)}`),
     );
   }

@@ -282,9 +282,8 @@ export class CgroupRunner implements ServiceRunner {
         run,
       );
     };
-    if (!spec.mayNotOrder) return start();
     service.orders = this.#watches.orders(spec, service, {
-      mayOrder: () => this.#reservations.mayOrder(unit),
+      mayOrder: () => !(this.#reservations.mayNotOrder(unit) ?? spec.mayNotOrder),
       refuse: (why) => this.#reportRefusal(name, service, why),
     });
     return service.orders.during(start, state, adopted);

@@ -53,9 +53,9 @@ function amend(
 
 /** Without those that another resource has asked for too. */
 export function unitsOnlyOf(records: ResourceRecords, name: string): Asked {
-  const { askedUnits = [], pulledTasks = [] } = records.get(name) ?? {};
+  const { askedUnits = [], pulledTasks = [], refusedUnits = [] } = records.get(name) ?? {};
   const isOwn = (unit: string): boolean => !unitsOfOthers(records, name).includes(unit);
-  return { units: askedUnits.filter(isOwn), tasks: pulledTasks.filter(isOwn) };
+  return { units: askedUnits.filter(isOwn), tasks: pulledTasks.filter(isOwn), refused: refusedUnits };
 }
 
 /** Notes why the resource is refused, if that call needs the operator's word. */
@@ -64,10 +64,13 @@ async function judge(deps: NoteDeps, name: string, call: Request, isOfMonitor: b
   if (!spec?.mayNotOrder || !givesOwnOrders(spec)) return;
   const linkedAt = isOfMonitor ? call.begunAt - LINK_MS : (openRequests?.beganAt ?? call.begunAt);
   const since = monotonicNow() - bootNow() + linkedAt;
-  const order = await orderIn(call.words, { own: packageUnitsOf(spec), since });
+  const warn = (text: string): void => deps.onTrouble(name, text);
+  const member = { name, runtimeDirectory: deps.runtimeDirectory, warn };
+  const order = await orderIn(call, { own: packageUnitsOf(spec), since }, member);
   if (order === null) return;
   amend(deps.records, name, (record) => ({
     refusal: record.refusal ?? order.why,
+    refusedUnits: [...new Set([...(record.refusedUnits ?? []), ...order.units])],
     ...together(record, { askedUnits: order.units }),
   }));
   deps.onRefusal(name);

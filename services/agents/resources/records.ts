@@ -14,6 +14,8 @@ export interface ResourceRecord {
   readonly failure?: string;
   /** Why it has hard proofs and is refused all the same: it has ordered a unit without the operator's word (G14). */
   readonly refusal?: string;
+  /** The units that it has ordered without the word. */
+  readonly refusedUnits?: readonly string[];
   /** A unit or process began beside its start, and hard proofs made it needless to find out whose it is (G14). */
   readonly mayHaveUnit?: boolean;
   /** The units that it was seen to start while it had hard proofs. */

@@ -209,8 +209,8 @@ test("G14: it refuses that unit if it adopts it", async () => {
 });
 
 /** Its start gives an order only while /run/now exists. */
-async function installSwitched(): Promise<void> {
-  await machine.write("/run/hides", `system q(${CALLS}) if -e "/run/now"`);
+async function installSwitched(calls = CALLS): Promise<void> {
+  await machine.write("/run/hides", `system q(${calls}) if -e "/run/now"`);
   await install("perl /run/hides");
 }
 
@@ -267,17 +267,31 @@ test("G14: and it holds for a unit that ran before it was given", async () => {
   await installSwitched();
   const driver = newDriver();
   assert.equal((await driver.ask("start", LISTED)).value, null);
-  await driver.ask("reserve", { unit: WRAP.unit, hard: true, mayOrder: true });
+  await driver.ask("reserve", { unit: WRAP.unit, hard: true, mayNotOrder: false });
   await restartWithOrder();
   await sleep(3000);
   assert.deepEqual([driver.exits, await property("ActiveState")], [[], "active"]);
 });
 
+test("G14: a unit that gets hard proofs while it runs needs the word from then on", async () => {
+  await installSwitched();
+  const driver = newDriver();
+  assert.equal((await driver.ask("start", UNLISTED)).value, null);
+  await driver.ask("reserve", { unit: WRAP.unit, hard: true, mayNotOrder: true });
+  await restartWithOrder();
+  await isRefusedAndEnded(driver);
+});
+
 test("G14: a unit that ran before stays, though a refused order has restarted it", async () => {
-  await machine.write("/run/hides", `system q(${thrice("systemctl restart demo")})`);
-  await install("perl /run/hides");
+  await installSwitched(thrice("systemctl restart demo"));
   await machine.run(["systemctl", "start", "demo"]);
-  assert.match(String((await newDriver().ask("start", LISTED)).value), ORDERS_DEMO);
+  const driver = newDriver();
+  assert.equal((await driver.ask("start", LISTED)).value, null);
+  await restartWithOrder();
+  await until("the refusal", () => driver.exits.some(({ cause }) => cause === "unguarded"));
+  assert.equal((await driver.ask("stop")).value, null);
+  await machine.run(["systemctl", "reset-failed", "demo"]);
+  assert.match(String((await driver.ask("start", LISTED)).value), ORDERS_DEMO);
   assert.equal(await property("ActiveState"), "active");
 });
 
@@ -313,17 +327,39 @@ test("G14: the next daemon repeats a refusal that no stop has followed", async (
 });
 
 test("G14: an enabled unit that the boot skips by a condition is no unit of the boot", async (t) => {
-  const unit =
-    "[Unit]\nConditionPathExists=/run/on\n[Service]\nExecStart=sleep 1000\n[Install]\nWantedBy=default.target\n";
-  await machine.write("/etc/systemd/system/skipped.service", unit);
+  await machine.write(
+    "/etc/systemd/system/skipped.service",
+    "[Unit]\nConditionPathExists=/run/on\nStartLimitIntervalSec=0\n[Service]\nExecStart=sleep 1000\n" +
+      "[Install]\nWantedBy=default.target\n",
+  );
   await machine.run(["systemctl", "enable", "--now", "skipped"]);
   t.after(() => machine.tryRun(["systemctl", "disable", "--now", "skipped"]));
-  await machine.write("/run/hides", `system q(: >/run/on; ${thrice("systemctl start skipped")})`);
+  const calls = `: >/run/on; ${thrice(`${SYSTEMCTL} restart skipped`)}`;
+  await machine.write("/run/hides", `system q(${calls})`);
   await install("perl /run/hides");
   const driver = newDriver();
-  assert.match(String((await driver.ask("start", LISTED)).value), /start skipped\.service/);
+  for (const order of [await withoutWord(calls), LISTED]) {
+    assert.match(String((await driver.ask("start", order)).value), /start skipped\.service/);
+    assert.equal((await driver.ask("stop")).value, null);
+    assert.equal((await machine.tryRun(["systemctl", "is-active", "skipped"])).stdout.trim(), "inactive");
+  }
   await machine.run(["systemctl", "start", "skipped"]);
   assert.equal((await driver.ask("start", LISTED)).value, null, "it ran before");
+});
+
+test("G14: work in another's tmux is an order, and in the member's own it is none", async (t) => {
+  if ((await machine.tryRun(["tmux", "-V"])).status !== 0) return t.skip("no tmux");
+  await machine.run(["systemd-run", "-p", "Type=forking", "tmux", "-L", "other", "new", "-d", "sleep 3488"]);
+  t.after(() => machine.tryRun(["tmux", "-L", "other", "kill-server"]));
+  const inServer = (name: string): string => thrice(`tmux -L ${name} new -d sleep 3487`);
+  await machine.write("/run/hides", `system q(${inServer("other")})`);
+  await install("perl /run/hides");
+  const driver = newDriver();
+  for (const order of [await withoutWord(inServer("other")), LISTED]) {
+    assert.match(String((await driver.ask("start", order)).value), /it calls "tmux", .*--force/);
+    assert.equal((await driver.ask("stop")).value, null);
+  }
+  assert.equal((await driver.ask("start", await withoutWord(inServer("own")))).value, null);
 });
 
 test("X3: a start by hand that was interrupted before the unit became a member does not fail its start", async () => {

@@ -73,7 +73,7 @@ interface Order {
   readonly member?: string;
   /** When it has started. */
   readonly at?: number;
-  readonly mayOrder?: true;
+  readonly mayNotOrder?: boolean;
   readonly hard?: boolean;
   readonly mounts?: readonly string[];
   readonly adopt?: boolean;
@@ -119,7 +119,7 @@ async function obey(order: Order): Promise<unknown> {
             name,
             times: { start: 20_000, stop: 10_000 },
             hasHardProofs: order.hard === true,
-            ...(order.mayOrder && { mayOrder: true }),
+            ...(order.mayNotOrder !== undefined && { mayNotOrder: order.mayNotOrder }),
             mounts: order.mounts ?? [],
           },
         ],
