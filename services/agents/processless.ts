@@ -155,7 +155,8 @@ export const failedCleanups = (unit: string, state: UnitState): string[] =>
   [[unit, state] as const, ...state.parts].flatMap(([name, own]) => (hasFailedCleanup(own) ? name : []));
 
 function mayHaveLeftWork(state: UnitState): boolean {
-  const needsItsStop = state.endsBy !== undefined || state.canBeExited || hasFailedCleanup(state);
+  if (hasFailedCleanup(state)) return true;
+  const needsItsStop = state.endsBy !== undefined || state.canBeExited;
   return needsItsStop && hasFailedStop(state) && (state.hasBrokenStop || state.stoppedAt > state.startedAt);
 }
 
@@ -173,6 +174,11 @@ export const mayBeActive = (state: UnitState, hasDisk = false): boolean =>
       (!hasDisk && own.strayPid !== undefined) ||
       mayHaveLeftWork(own),
   );
+
+/** It or a part has failed, and systemd still shows that nothing is left of it. */
+export const hasCleanedUp = (state: UnitState): boolean =>
+  [state, ...state.parts.values()].some(({ active, cleanup }) => active === "failed" && cleanup === "done") &&
+  !mayBeActive(state);
 
 /** Ends a stop under hard proofs. A later probe could not tell a crash from a failed stop, so this resets it (X3). */
 export async function leaveInactive(unit: string, patience: Millis): Promise<void> {

@@ -20,6 +20,7 @@ import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis } from "../../consensus/core/types.ts";
 import { bootMarkIn, filesOf, groupOf } from "./files.ts";
+import { hasCleanedUp, resetFailed } from "./processless.ts";
 import { listMounts } from "./storage/mounts.ts";
 import { hasSystemd, RUNTIME_UNITS } from "./systemctl.ts";
 import { tagOf } from "./tags.ts";
@@ -154,7 +155,11 @@ export class Reservations {
     let changed = units.filter((each) => this.#write(due(each))).length > 0;
     const states =
       units.length === 0 ? new Map<string, UnitState>() : await unitStates([...this.#wanted.keys()]);
-    for (const [unit, state] of states) this.#noteCleanup(unit, state);
+    for (const [unit, state] of states) {
+      this.#noteCleanup(unit, state);
+      // After the reload below, a cleanup that has succeeded would look like one that has failed (X3).
+      if (this.hasHardProofs(unit) && !inUse.has(unit) && hasCleanedUp(state)) await resetFailed(unit, state);
+    }
     const parts = units.flatMap((each) => [
       ...partsToReserve(each, states.get(each.unit)),
       ...(states.get(each.unit)?.connections ?? []).map(({ template }) =>

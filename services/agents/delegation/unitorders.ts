@@ -43,6 +43,10 @@ function notedIn(file: string): OpenRequests[] {
   return lines.flatMap((line) => attempt<OpenRequests[]>(() => [JSON.parse(line)], []));
 }
 
+/** Only a stop judges them, so it must follow even if the unit is over. */
+export const hasNotedCalls = (runtimeDirectory: string, name: string): boolean =>
+  notedIn(filesOf(runtimeDirectory, name).starting).length > 0;
+
 /** By systemd's clock. */
 const sinceOf = ({ beganAt }: OpenRequests): Millis => monotonicNow() - bootNow() + beganAt;
 

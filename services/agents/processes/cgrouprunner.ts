@@ -17,7 +17,7 @@ import { isAlive, type MainProcess, recallMain } from "../exec.ts";
 import { FOR_GUARD, groupOf, marksOf } from "../files.ts";
 import { endOtherGuards, type ServiceGuard, startGuard } from "../guard.ts";
 import type { Output, ServiceOutputs } from "../output.ts";
-import { mayBeActive, type Runs, resetFailed, runsOf } from "../processless.ts";
+import { type Runs, runsOf } from "../processless.ts";
 import { type Reservation, Reservations } from "../reserved.ts";
 import { ownTurn, Queues } from "../spawnqueue.ts";
 import { moveInside } from "../start-command.ts";
@@ -227,8 +227,6 @@ export class CgroupRunner implements ServiceRunner {
     const state = await unitState(spec.unit);
     const foreign = foreignUnit(spec.unit, state, known?.unit === spec.unit);
     if (foreign !== null) throw new LeaseholdError("service", foreign); // only Leasehold starts members (R15)
-    // A probe takes such a failure from before as stopped (X3), so it must not fail the way to this start.
-    if (known === undefined && !mayBeActive(state)) await resetFailed(spec.unit, state);
     // Record the cgroups before the unit starts, so that the next daemon finds them after a crash.
     this.#places.recordUnit(spec.name, placeOf(spec.unit, state));
     return state;

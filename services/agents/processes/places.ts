@@ -4,6 +4,7 @@ import { dirname, join } from "node:path";
 import { homeOf, isPopulated, removeCgroup } from "../cgroup.ts";
 import { LeftWork } from "../delegation/leftwork.ts";
 import { membersWithContainers } from "../delegation/owncontainers.ts";
+import { hasNotedCalls } from "../delegation/unitorders.ts";
 import { escapees } from "../escapees.ts";
 import { forgetMain, recallMain } from "../exec.ts";
 import {
@@ -135,6 +136,7 @@ export class ServicePlaces {
       ...held,
       ...exited.active,
       ...exited.unstopped,
+      ...empty.filter((name) => hasNotedCalls(this.#runtimeDirectory, name)),
       ...membersWithContainers(this.#runtimeDirectory),
     ];
     for (const name of this.#unguarded) if (!running.includes(name)) this.forget(name, this.unitOf(name));

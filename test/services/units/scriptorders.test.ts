@@ -174,7 +174,7 @@ test("G14: such a unit is refused too if its start leaves a daemon that gives th
 });
 
 /** Ends the daemon after a start has given its order. That start goes on once /run/on exists. */
-async function crashInStart(): Promise<Driver> {
+async function crashInStart(meanwhile = async () => {}): Promise<Driver> {
   await machine.write(
     "/run/hides",
     `system q(${CALLS}; : >/run/now; until [ -e /run/on ]; do sleep 0.1; done)`,
@@ -183,18 +183,16 @@ async function crashInStart(): Promise<Driver> {
   void newDriver().ask("start", LISTED);
   await until("the order", () => has("/run/now"));
   await machine.tryRun(["pkill", "-KILL", "-f", "unitdriver"]);
+  await meanwhile();
   const next = newDriver();
   assert.deepEqual((await next.ask("running")).value, [NAME]);
   return next;
 }
 
-test("G14: the next daemon ends an order that the last one has seen, if it stops that unit", async () => {
-  const next = await crashInStart();
-  await machine.write("/run/on", "");
-  await until(
-    "the end of the start",
-    async () => !(await machine.tryRun(["pgrep", "-f", "^perl /run/hides"])).stdout,
-  );
+test("G14: the next daemon ends an order that the last one has seen, also if that unit is over", async () => {
+  const next = await crashInStart(async () => {
+    await machine.run(["sh", "-c", "systemctl stop wrap; systemctl reset-failed wrap; :"]);
+  });
   assert.equal((await next.ask("kill")).value, null);
   assert.equal(await property("ActiveState"), "inactive");
 });
@@ -371,5 +369,16 @@ test("X3: a start by hand that was interrupted before the unit became a member d
   ]);
   const driver = newDriver();
   await driver.ask("reserve", { unit: WRAP.unit, hard: true });
+  assert.deepEqual((await driver.ask("foreign", { unit: WRAP.unit })).value, []);
   assert.equal((await driver.ask("start", LISTED)).value, null);
+});
+
+test("X3: a failed start whose cleanup has failed too counts as active, also after a reload of systemd", async (t) => {
+  await install("false", "[Service]\nExecStopPost=false\n");
+  await machine.tryRun(["systemctl", "start", "wrap"]);
+  t.after(() => machine.tryRun(["systemctl", "reset-failed", "wrap"]));
+  const driver = newDriver();
+  await driver.ask("reserve", { unit: WRAP.unit, hard: true });
+  await machine.run(["systemctl", "daemon-reload"]);
+  assert.deepEqual((await driver.ask("foreign", { unit: WRAP.unit })).value, [WRAP.unit]);
 });
