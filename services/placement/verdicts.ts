@@ -44,8 +44,11 @@ export function whyHeldByRefusal(lease: Lease): string | null {
   if (state !== "vacant" || stopped?.kind !== "released") return null;
   const { node } = stopped.session;
   if (!isRefusedOn(lease, node)) return null;
+  // Only a Report has had the reason if the session has ended under maintenance.
+  const why =
+    stopped.cause === "unguarded" ? describeFailure(lease, node) : " (leasehold log names the work)";
   return (
-    `${node} has refused it${describeFailure(lease, node)}. Make sure that none of that work is left on ${node}; ` +
+    `${node} has refused it${why}. Make sure that none of that work is left on ${node}; ` +
     `then correct the member, and run: leasehold retry ${group}`
   );
 }
