@@ -1,6 +1,6 @@
 /** systemd does not tell a restart from a first start, so the node remembers since when each unit runs (G14). */
 import type { Millis } from "../../../consensus/core/types.ts";
-import { hasBootedBy, systemctl } from "../systemctl.ts";
+import { systemctl } from "../systemctl.ts";
 import { monotonicNow, type UnitState } from "../unit.ts";
 import { beginningOf, unitRuns } from "./begununits.ts";
 
@@ -20,9 +20,9 @@ export const ranBefore = (unit: string, time: Millis): boolean => (runningSince.
 
 const CONDITION = /^\s*((Condition|Assert)\w+|ExecCondition)\s*=\s*\S/m;
 
-/** Of an enabled unit: it was down at that time after the boot, and a member may have made its condition true. */
+/** Of an enabled unit: it was down at that time, and a member may have made its condition true. */
 export async function maySkipBoot(unit: string, state: UnitState, time: Millis): Promise<boolean> {
   const wasUp = ranBefore(unit, time) || (state.active !== "inactive" && state.startedAt < time);
-  if (wasUp || state.triggers.length > 0 || !(await hasBootedBy(time))) return false;
+  if (wasUp || state.triggers.length > 0) return false;
   return CONDITION.test(await systemctl(["cat", "--", unit]).catch(() => ""));
 }

@@ -11,7 +11,7 @@ import { callsOfStart } from "../delegation/wrappedunits.ts";
 import { hasSystemd } from "../systemctl.ts";
 import { tagOf } from "../tags.ts";
 import { monotonicNow } from "../unit.ts";
-import { givesOwnOrders, mayWrapUnits, programOf } from "./kinds.ts";
+import { givesOwnOrders, isPackagedStorage, mayWrapUnits, programOf } from "./kinds.ts";
 import type { OperationDeps } from "./operations.ts";
 import { packageUnitsOf } from "./packageunit.ts";
 import type { ResourceRecord, ResourceRecords } from "./records.ts";
@@ -132,7 +132,7 @@ export async function resumeNotes(
     askedUnits = [],
     pulledTasks = [],
   } = deps.records.get(name) ?? {};
-  if (spec === undefined || openRequests === undefined || isStorage(spec) || !hasSystemd()) return;
+  if (spec === undefined || openRequests === undefined || isPackagedStorage(spec) || !hasSystemd()) return;
   const noted = [...askedUnits, ...pulledTasks];
   const both = isNoting(name) ? [] : [openRequests, openOfMonitors ?? []].flat();
   const [calls, strangers] = [

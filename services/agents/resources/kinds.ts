@@ -45,9 +45,19 @@ export function ownStartOf(resource: Resource): string[] | null {
   return resource.subject === "heartbeat:anything" ? [binfile, ...options.split(" ")] : null;
 }
 
-/** What a stock agent or an agent of storage has systemd start is known (G14). */
+/** A site may give its own script such a name, so only a unit beside an init script shows a package. */
+export function isPackagedStorage(resource: Resource): boolean {
+  if (!isStorage(resource) || !isScript(resource)) return isStorage(resource);
+  const name = /^\/etc\/(?:rc\.d\/)?init\.d\/([^/]+)$/.exec(programOf(resource))?.[1];
+  return (
+    name !== undefined &&
+    ["/lib", "/usr/lib"].some((lib) => existsSync(`${lib}/systemd/system/${name}.service`))
+  );
+}
+
+/** What a stock agent or a package's script for storage has systemd start is known (G14). */
 export const givesOwnOrders = (resource: Resource): boolean =>
-  ownStartOf(resource) !== null && !isStorage(resource);
+  ownStartOf(resource) !== null && !isPackagedStorage(resource);
 
 /** The units of storage serve the whole machine. */
 export const mayWrapUnits = (resource: Resource): boolean => hasSystemd() && isScript(resource);

@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
-import { isStorage, mountedNameOf } from "../../disknames.ts";
+import { mountedNameOf } from "../../disknames.ts";
 import type { ResourceSpec } from "../../port.ts";
 import { causeOf, isLasting, ResourceError, unguarded, wrongHere } from "../../resources.ts";
 import { unitsStartedBy } from "../delegation/askedunits.ts";
@@ -31,7 +31,7 @@ import {
   resumeNotes,
   unitsOnlyOf,
 } from "./askednotes.ts";
-import { agentOf, mayWrapUnits, missingAgent } from "./kinds.ts";
+import { agentOf, isPackagedStorage, mayWrapUnits, missingAgent } from "./kinds.ts";
 import { lsbProgram } from "./lsb.ts";
 import { hasLeftovers, operate } from "./operations.ts";
 import type { ResourceRecord } from "./records.ts";
@@ -67,7 +67,7 @@ export function watchMonitors(
   { cgroup, over }: Monitors,
   isAdopted: boolean,
 ): void {
-  if (isStorage(spec)) return;
+  if (isPackagedStorage(spec)) return;
   const { name } = spec;
   const caller = {
     name,

@@ -119,6 +119,16 @@ test("G14: apply asks for the word if the text of such a script shows an order",
   assert.match(String(await faultOf("systemctl start demo")), /start demo\.service/, "no boot starts it");
 });
 
+test("G14: also if the site has given that script the name of one for storage", async () => {
+  await machine.write("/opt/nfs", "#!/bin/sh\ncase $1 in\nstart) systemctl start demo;;\nesac\n");
+  await machine.run(["chmod", "+x", "/opt/nfs"]);
+  const asked = { member: "{lsb: /opt/nfs}", hard: true };
+  assert.match(
+    String((await newDriver().ask("task-fault", asked)).value),
+    /start demo\.service, .*add --force/,
+  );
+});
+
 test("an init script may have systemd start the unit of its package, unless the site has changed it", async () => {
   const unit = "[Service]\nExecStart=sleep 1000\n";
   const driver = newDriver();
