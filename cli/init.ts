@@ -34,7 +34,7 @@ async function check(path: string, force: boolean) {
     warnings: [
       ...warnings,
       ...verdict.problems.map((each) => describeProblem(path, each)),
-      `with hard proofs, such a member runs only after: leasehold apply -f ${path} --force`,
+      "no node runs such a member until `leasehold apply` has taken it, if need be with --force",
     ],
   };
 }

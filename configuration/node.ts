@@ -11,6 +11,7 @@ import { checkFenceValues } from "./fencevalues.ts";
 import { type FieldLocation, FieldReader, type Fields, isGiven, readName } from "./fieldreader.ts";
 import { interfaceFor, readInterfaces } from "./interfaces.ts";
 import { readMacTakeover } from "./macs.ts";
+import { writtenGroups } from "./writtengroups.ts";
 import { describeProblem, invalid, readYaml } from "./yaml.ts";
 
 export { interfaceFor } from "./interfaces.ts";
@@ -42,6 +43,8 @@ export interface NodeSettings {
 
 export interface NodeFile extends NodeSettings {
   readonly cluster: ClusterFile;
+  /** The groups for which that file writes `proofs: any`. Absent: none. */
+  readonly sayAny?: readonly string[];
   /** Warnings about values in both files. Absent: none. */
   readonly doubts?: readonly string[];
 }
@@ -81,11 +84,14 @@ export function readNode(file: string): NodeFile {
   const complaints: string[] = [];
   const doubts = reading.doubts.map((doubt) => describeProblem(file, doubt));
   let cluster: ClusterFile | null = null;
+  const sayAny: string[] = [];
   if (bootstrap !== null && fields !== null) {
     try {
       const source = readYaml(bootstrap);
       const read = readDocument(source, new Map());
       cluster = read.file;
+      for (const [name, { saysAny }] of writtenGroups(source, cluster?.document.groups ?? []))
+        if (saysAny) sayAny.push(name);
       // The document may be in force already, so it is held against itself.
       if (cluster !== null) checkFenceValues(read, cluster.document, cluster.document);
       doubts.push(...read.reading.doubts.map((doubt) => describeProblem(bootstrap, doubt)));
@@ -99,7 +105,7 @@ export function readNode(file: string): NodeFile {
   if (!reading.ok) complaints.unshift(invalid(file, reading.problems).message);
   if (complaints.length > 0 || settings === null || cluster === null)
     throw new LeaseholdError("config-invalid", complaints.join("\n"));
-  return { ...settings, cluster, ...(doubts.length > 0 && { doubts }) };
+  return { ...settings, cluster, ...(sayAny.length > 0 && { sayAny }), ...(doubts.length > 0 && { doubts }) };
 }
 
 function settingsIn(file: string) {

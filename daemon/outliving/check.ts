@@ -1,5 +1,6 @@
 import { isDeepStrictEqual } from "node:util";
 import type { ApplyVerdict } from "../../configuration/apply.ts";
+import { type Written, writtenGroups } from "../../configuration/writtengroups.ts";
 import { fieldName, inOrder, type Problem, type Source } from "../../configuration/yaml.ts";
 import { ANYTHING, allowedTo } from "../../consensus/ledger/allowances.ts";
 import { impliesHardProofs } from "../../consensus/ledger/fencepolicy.ts";
@@ -240,32 +241,6 @@ export function judgedGroupsOf(
         group.name,
         group.members.every(isJudged) ? group : { ...group, members: group.members.filter(isJudged) },
       ];
-    }),
-  );
-}
-
-interface Written {
-  readonly at: number;
-  readonly saysAny: boolean;
-  /** Of groups that share an address, those without the `proofs: any` that another has. */
-  readonly undecided: readonly string[];
-}
-
-/** Reading a file drops its `proofs: any`, which is the default. Joined groups say it only if each of them does. */
-export function writtenGroups({ value }: Source, groups: readonly GroupSpec[]): Map<string, Written> {
-  const listed = value instanceof Map ? value.get("groups") : null;
-  const written = new Map<unknown, { at: number; saysAny: boolean }>(
-    (Array.isArray(listed) ? listed : []).flatMap((group, at) =>
-      group instanceof Map ? [[group.get("name"), { at, saysAny: group.get("proofs") === "any" }]] : [],
-    ),
-  );
-  return new Map(
-    groups.map(({ name, includes = [] }) => {
-      const parts = [name, ...includes].filter((each) => written.has(each));
-      const silent = parts.filter((each) => !written.get(each)!.saysAny);
-      const isSaid = silent.length < parts.length;
-      const at = written.get(name)?.at ?? 0;
-      return [name, { at, saysAny: isSaid && silent.length === 0, undecided: isSaid ? silent : [] }];
     }),
   );
 }

@@ -1,16 +1,16 @@
 /** A first document passes no `apply`, so its founder lists its members (G8). */
+import { ANYTHING, allowanceOf } from "../../consensus/ledger/allowances.ts";
 import type { ClusterDocument } from "../../consensus/ledger/types.ts";
 import { hasOwnText } from "./calls.ts";
-import { reliesOnGuard } from "./units.ts";
 
-/**
- * Only in groups with hard proofs: another may have written `proofs: any`, which a document does not show. No file
- * decides, because neither the founder nor the machine of `init` need have those of the members.
- */
-export function withFirstMembers(document: ClusterDocument): ClusterDocument {
+/** No unit or script decides, because neither the founder nor the machine of `init` need have them. */
+export function withFirstMembers(document: ClusterDocument, sayAny: readonly string[]): ClusterDocument {
   const groups = document.groups.map((group) => {
-    const guarded = reliesOnGuard(group) ? [] : group.members.filter(hasOwnText).map(({ name }) => name);
-    return guarded.length === 0 ? group : { ...group, guarded };
+    const names = group.members.filter(hasOwnText).map(({ name }) => name);
+    if (names.length === 0) return group;
+    return sayAny.includes(group.name)
+      ? { ...group, allowed: names.map((name) => allowanceOf(ANYTHING, name)) }
+      : { ...group, guarded: names };
   });
   return { ...document, groups };
 }

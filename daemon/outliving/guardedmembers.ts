@@ -6,6 +6,7 @@
 import { existsSync } from "node:fs";
 import { isAbsolute, resolve } from "node:path";
 import type { ApplyVerdict } from "../../configuration/apply.ts";
+import { writtenGroups } from "../../configuration/writtengroups.ts";
 import type { Source } from "../../configuration/yaml.ts";
 import { ANYTHING, allowanceOf, allowsAnything, mustProveGuests } from "../../consensus/ledger/allowances.ts";
 import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
@@ -17,7 +18,7 @@ import { isWithin } from "../../services/agents/storage/mounts.ts";
 import { OR_ANY } from "../../services/agents/unguarded.ts";
 import { mountOf } from "../../services/disknames.ts";
 import { checkCommandOf, hasOwnText, startsOf } from "./calls.ts";
-import { hardens, judgedGroupsOf, writtenGroups } from "./check.ts";
+import { hardens, judgedGroupsOf } from "./check.ts";
 import { delegationFault, hiddenWorkFault } from "./guests.ts";
 import {
   reliesOnGuard,

@@ -95,10 +95,13 @@ export function putFirst({ urgent }: NodeFile, log: Logger, session: "first" | "
 }
 
 /** Loads the checks of `apply` only if they have something to list. */
-async function withListedMembers(first: ClusterDocument): Promise<ClusterDocument> {
-  if (first.groups.every(({ accepts }) => accepts.includes("guard"))) return first;
+async function withListedMembers(
+  first: ClusterDocument,
+  sayAny: readonly string[] = [],
+): Promise<ClusterDocument> {
+  if (first.groups.every(({ members }) => members.every(({ type }) => type === "address"))) return first;
   const { withFirstMembers } = await import("../outliving/firstdocument.ts");
-  return withFirstMembers(first);
+  return withFirstMembers(first, sayAny);
 }
 
 /** Opens the store and the audit file, and chooses the incarnation. */
@@ -114,7 +117,7 @@ export async function openStorage({ file, note }: Pick<StartDeps, "file" | "note
     note("warn", `the audit file cannot be written, so decisions are missing from it: ${messageOf(error)}`),
   );
   const mayFound = stored.document === file.cluster.document;
-  const listedBootstrap = mayFound ? await withListedMembers(stored.document) : undefined;
+  const listedBootstrap = mayFound ? await withListedMembers(stored.document, file.sayAny) : undefined;
   return { ...stored, store, contents, incarnation, audit, move, listedBootstrap };
 }
 

@@ -57,13 +57,15 @@ test("G8: the next revision lists an older member that would pass as new", async
     assert.equal(await listed(doubtful), false, doubtful);
 });
 
-test("G8: a founder lists each member with hard proofs, whatever its own files show", () => {
-  const listed = (members: string, proofs: string) =>
-    withFirstMembers(documentOf(yamlWith(members, proofs))).groups[0]!.guarded;
+test("G8: a founder lists the members as `apply` would, whatever its own files show", () => {
   const members =
     "{unit: absent.service, name: a}, {lsb: absent, name: b}, {command: [systemd-run, x], name: c}";
-  assert.deepEqual(listed(members, "proofs: hard"), ["a", "b", "c"]);
-  assert.equal(listed(members, "proofs: any"), undefined);
+  for (const proofs of ["", "proofs: hard", "proofs: any"]) {
+    const first = documentOf(yamlWith(members, proofs));
+    const listed = withFirstMembers(first, proofs === "proofs: any" ? [first.groups[0]!.name] : []);
+    assert.deepEqual(listed.groups, applied(members, proofs, null).document.groups, proofs);
+    assert.deepEqual(listed.groups[0]!.guarded, proofs === "proofs: any" ? undefined : ["a", "b", "c"]);
+  }
 });
 
 test("G8: a node is unfit once the script of such a member runs a container", async (t) => {

@@ -188,14 +188,11 @@ export class ServiceStops {
 
   /** Clears the way for a start. Throws if the last run is refused, which may show only after its end (G14). */
   async discard(name: string): Promise<void> {
-    const [delegation, recorded] = [
-      this.#services.get(name)?.delegation,
-      this.#places.leftWork.refusalOf(name),
-    ];
+    const delegation = this.#services.get(name)?.delegation;
     if (this.#escapes.has(name)) await this.#escapes.look();
     await this.#letStopEnd(name);
     await this.#clear(name).finally(async () => {
-      const refusal = (await delegation?.end()) ?? recorded ?? this.#places.leftWork.refusalOf(name);
+      const refusal = (await delegation?.end()) ?? this.#places.leftWork.refusalOf(name);
       if (refusal !== undefined) throw unguarded(refusal);
     });
   }
