@@ -201,3 +201,11 @@ test("a serial line names its device, its speed and the node at its other end", 
     /serial\.peer: alpha is this node itself; expected beta or gamma/,
   );
 });
+
+test("G8: a founder learns from its file which groups write proofs: any", () => {
+  const groups = `groups:
+  - {name: one, proofs: any, members: [{unit: a.service}]}
+  - {name: two, members: [{unit: b.service}]}
+`;
+  assert.deepEqual(readNode(write(NODE, CLUSTER.replace(/^groups:.*/ms, groups))).sayAny, ["one"]);
+});
