@@ -194,7 +194,7 @@ const passingOn = ({ plannedSuccessor }: LeaseView): string =>
 const whyGivenUp = ({ why, cause }: NonNullable<LocalGroup["gaveUp"]>, revision: number): string =>
   cause === "wrong-everywhere" ? `${why} ${inRevision(revision)}` : why;
 
-/** A revision may have corrected a refused member while its stop failed, or an operator under maintenance (G14). */
+/** A revision may have corrected a refused member while its stop failed, or allowed it under maintenance (G14). */
 function causeNow(
   cause: Cause,
   { name, spec }: LocalGroup,

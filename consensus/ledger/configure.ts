@@ -123,7 +123,9 @@ function reconcile(
       events.push({ type: "move-ended", group: lease.group, requestId: lease.move.requestId, reason });
       kept = { ...kept, move: null };
     }
-    if (lease.refusedOn !== undefined && servicesOf(groupSpecOf(before, lease.group)) !== servicesOf(spec))
+    // Under maintenance, the refused member runs on whatever the revision changes.
+    const wordOf = lease.report?.cause === "refused" ? allowedOrdersOf : servicesOf;
+    if (lease.refusedOn !== undefined && wordOf(groupSpecOf(before, lease.group)) !== wordOf(spec))
       kept = { ...kept, refusedOn: [] };
     const unproven = nowUnproven(ledger, lease, spec, nodes);
     if (unproven !== null) {
@@ -172,9 +174,11 @@ function servicesOf(spec: GroupSpec | null): string {
     if (member.type === "unit") return member.unit;
     return JSON.stringify([member.command, Object.entries(member.environment).sort()]);
   });
-  const mayOrder = spec?.members.flatMap(({ name }) => (allowedTo(spec, name).includes(ORDERS) ? name : []));
-  return JSON.stringify([services, spec?.accepts.includes("guard"), mayOrder?.length]);
+  return JSON.stringify([services, spec?.accepts.includes("guard"), allowedOrdersOf(spec)]);
 }
+
+const allowedOrdersOf = (spec: GroupSpec | null): number | undefined =>
+  spec?.members.filter(({ name }) => allowedTo(spec, name).includes(ORDERS)).length;
 
 /** The last holder of a vacant group whose proof no longer counts. Only an orphan can get a better one (N10). */
 function nowUnproven(ledger: Ledger, { state, stopped }: Lease, spec: GroupSpec, nodes: ReadonlySet<NodeId>) {

@@ -74,6 +74,11 @@ export function forgive(ledger: Ledger, command: CommandOf<"forgive">): LedgerEv
   const { group, node } = command;
   const lease = leaseOf(ledger, group);
   if (lease === null) return unknownGroup(command, group);
+  // A refused member is not watched until it has stopped, so no word covers the rest of that time (G14).
+  if (lease.report?.cause === "refused" && lease.holder?.node === node) {
+    const detail = `${node} has refused a member of ${group}. End the maintenance, and then repeat this.`;
+    return refuse(command, "maintained", detail);
+  }
   const failures = new Map(lease.failures);
   if (!failures.delete(node)) {
     return refuse(command, "duplicate", `No failure of ${group} on ${node} is remembered.`);

@@ -132,9 +132,10 @@ export function onBehalfOf(proposer: Proposer, request: object): Proposer {
 
 type Refused = Extract<LedgerEvent, { type: "refused" }>;
 
-/** The refusal among the events of a single command, worded for the client. Null if it was accepted. */
+/** The refusal among the events of an entry, worded for the client; a duplicate last. Null if it was accepted. */
 export function refusalIn(events: readonly LedgerEvent[]): Refused | null {
-  const refused = events.find((event) => event.type === "refused");
+  const all = events.flatMap((event) => (event.type === "refused" ? event : []));
+  const refused = all.find(({ code }) => code !== "duplicate") ?? all[0];
   return refused === undefined ? null : { ...refused, detail: refusalForDisplay(refused.detail) };
 }
 

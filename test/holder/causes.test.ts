@@ -233,11 +233,22 @@ test("G14: a refusal under maintenance outlasts the session", () => {
   assert.match(String(whyHeldByRefusal(world.lease())), /has refused it/);
 });
 
-test("G14: the operator's word during that maintenance holds at its end", () => {
-  const world = refusedUnderMaintenance();
-  world.commit({ type: "forgive", group, node: SELF });
-  world.pass(TTL);
-  world.commit({ type: "maintain", group, on: false, by: "ada" });
-  world.pass(10 * TTL);
-  assert.deepEqual([world.lease().state, whyHeldByRefusal(world.lease())], ["vacant", null]);
+test("G14: during that maintenance, only a revision that allows the orders lifts the refusal", () => {
+  function isHeldAfter(word: (world: World) => void): boolean {
+    const world = refusedUnderMaintenance();
+    word(world);
+    world.pass(TTL);
+    world.commit({ type: "maintain", group, on: false, by: "ada" });
+    world.pass(10 * TTL);
+    assert.equal(world.lease().state, "vacant");
+    return whyHeldByRefusal(world.lease()) !== null;
+  }
+  assert.deepEqual(
+    [
+      isHeldAfter((world) => world.commit({ type: "forgive", group, node: SELF })),
+      isHeldAfter((world) => world.configure(withServer({ command: ["corrected"] }))),
+      isHeldAfter((world) => world.configure({ ...withServer(), allowed: ["units for server"] })),
+    ],
+    [true, true, false],
+  );
 });
