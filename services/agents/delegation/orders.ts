@@ -13,7 +13,7 @@ import { allLinks, disableSince, type Link } from "./enabledunits.ts";
 import { refuseLaunched } from "./launchedwork.ts";
 import { type Launcher, launcherAskedBy, OF_USERS } from "./launchers.ts";
 import type { Request, Requester } from "./requests.ts";
-import { maySkipBoot } from "./runhistory.ts";
+import { maySkipBoot, skippedBelow } from "./runhistory.ts";
 import { servicesOrderedBy } from "./supervised.ts";
 import { describeLaterUnleased, handOver, handOvers, type Unleased } from "./unleased.ts";
 import { isUsersOrder } from "./userunits.ts";
@@ -95,7 +95,7 @@ async function orderedAmong(names: readonly string[], { own, since }: Caller): P
     if (isKnown) continue;
     if (!(await startsAtEachBoot(unit, links)) || (await maySkipBoot(unit, state, since))) ordered.push(unit);
   }
-  return ordered;
+  return ordered.length > 0 ? ordered : skippedBelow(plain, since);
 }
 
 const orderOf = (unit: string): Unleased => ({

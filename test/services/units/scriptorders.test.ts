@@ -351,6 +351,8 @@ test("G14: an enabled unit that the boot skips by a condition is no unit of the 
     assert.equal((await driver.ask("stop")).value, null);
     assert.equal((await machine.tryRun(["systemctl", "is-active", "skipped"])).stdout.trim(), "inactive");
   }
+  await machine.write("/run/hides", `system q(${thrice("systemctl start default.target")})`);
+  assert.match(String((await driver.ask("start", LISTED)).value), /start skipped\.service/, "pulled in");
   await machine.run(["systemctl", "start", "skipped"]);
   assert.equal((await driver.ask("start", LISTED)).value, null, "it ran before");
 });
