@@ -63,7 +63,8 @@ async function workOf(
     launcher.isSupervisor
       ? member?.split(".")[0] === spec.name.split(".")[0]
       : isTagOf(runtimeDirectory, spec.name, member);
-  const hasOneServer = !BRIEF_CLIENTS.includes(launcher.name);
+  // A member with a tmux server of its own may ask another one too.
+  const hasOneServer = ![...BRIEF_CLIENTS, "tmux"].includes(launcher.name);
   if (hasOneServer && all.some(({ member, program }) => isOwn(member) && launcher.server?.test(program)))
     return [];
   // The server may be that of another member, which does not stop with this one.

@@ -55,9 +55,14 @@ export function originOf(scope: string): string | undefined {
 }
 
 export const ITSELF = "the program itself as a command or a unit";
+/** The commands of tmux that run a program, or type into one. */
+const OF_TMUX = [
+  String.raw`new|neww|new-[sw]\w*|split\S*|respawn\S*|send|send-keys|paste-buffer|pasteb`,
+  "source|source-file|run|run-shell|if|if-shell|pipe-pane|pipep|popup|display-popup",
+];
 const TMUX: Launcher = {
   name: "tmux",
-  request: /(^|[\s/])tmux\s(.*\s)?(new|neww|new-[sw]\w*|split\S*|respawn\S*|send|send-keys)(\s|$)/s,
+  request: new RegExp(String.raw`(^|[\s/])tmux\s(.*\s)?(${OF_TMUX.join("|")})(\s|$)`, "s"),
   server: /^tmux: server$/,
   hasMade: (cgroup) => cgroup.includes("/tmux-spawn-"),
   instead: `tmux -L NAME with a name of its own, or ${ITSELF},`,

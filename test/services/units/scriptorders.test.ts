@@ -362,7 +362,8 @@ test("G14: work in another's tmux is an order, and in the member's own it is non
   await machine.run(["systemd-run", "-p", "Type=forking", "tmux", "-L", "other", "new", "-d", "sleep 3488"]);
   t.after(() => machine.tryRun(["tmux", "-L", "other", "kill-server"]));
   const inServer = (name: string): string => thrice(`tmux -L ${name} new -d sleep 3487`);
-  await machine.write("/run/hides", `system q(${inServer("other")})`);
+  const besideItsOwn = `tmux -L mine new -d sleep 3487; ${thrice('tmux -L other run-shell -b "sleep 3487"')}`;
+  await machine.write("/run/hides", `system q(${besideItsOwn})`);
   await install("perl /run/hides");
   const driver = newDriver();
   for (const order of [await withoutWord(inServer("other")), LISTED]) {
