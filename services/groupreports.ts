@@ -258,7 +258,7 @@ export function reportState(context: ReportContext, localGroups: readonly LocalG
     const mine = isOurs(basis, lease) && mayServe(basis, local, context.now) && local.token === lease.token;
     // A long start reports each step that lasts, or `status` would name a wait that is over.
     const isStepLong = state === "starting" && context.now - local.whySince >= PASSING_TTLS * basis.ttl;
-    const cause = state === "restarting" && local.gaveUp?.cause === "unguarded" ? "refused" : local.cause;
+    const cause = state !== "running" && local.gaveUp?.cause === "unguarded" ? "refused" : local.cause;
     const told = lease?.of.report?.cause;
     const outdated = failing
       ? hasNewCause(local, lease, basis.view.level)

@@ -19,7 +19,7 @@ export type Cause =
   | "wrong-here"
   /** A member has run work outside its guard, and each start would do so again (G14). Only from level 4 on. */
   | "unguarded"
-  /** In a Report: that has happened under maintenance, so the Release must wait. Only from level 4 on. */
+  /** In a Report: that has happened, and a maintenance or the stop delays the Release. Only from level 4 on. */
   | "refused"
   /** An agent rejects its parameters, so a start is in vain on every node. */
   | "wrong-everywhere"
@@ -33,6 +33,10 @@ export type Cause =
 /** With such a Release, the holder has sent no handoff, so the planned successor has not served (S4). */
 export const endsPromise = ({ cause }: { readonly cause?: Cause }): boolean =>
   cause === "not-clear" || cause === "unguarded";
+
+/** A maintenance keeps a refused member running, where nothing watches it any more (G14). */
+export const keepsRefused = (report: { readonly state: string; readonly cause?: Cause } | null): boolean =>
+  report?.cause === "refused" && report.state === "restarting";
 
 /** From this level on, Unfit, Release and Report carry a cause. */
 export const CAUSES_FROM = 4;

@@ -3,7 +3,7 @@
 import type { NodeId } from "../core/types.ts";
 import { activeFault, forgetActive } from "./activemembers.ts";
 import { allowedTo, ORDERS } from "./allowances.ts";
-import { CAUSES_FROM } from "./causes.ts";
+import { CAUSES_FROM, keepsRefused } from "./causes.ts";
 import { mountsDisk, movedDisk, withDroppedDisks } from "./disks.ts";
 import { documentFault, factsOf } from "./document.ts";
 import { noteLoss } from "./exposure.ts";
@@ -124,7 +124,7 @@ function reconcile(
       kept = { ...kept, move: null };
     }
     // Under maintenance, the refused member runs on whatever the revision changes.
-    const wordOf = lease.report?.cause === "refused" ? allowedOrdersOf : servicesOf;
+    const wordOf = keepsRefused(lease.report) ? allowedOrdersOf : servicesOf;
     if (lease.refusedOn !== undefined && wordOf(groupSpecOf(before, lease.group)) !== wordOf(spec))
       kept = { ...kept, refusedOn: [] };
     const unproven = nowUnproven(ledger, lease, spec, nodes);

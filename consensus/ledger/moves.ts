@@ -1,4 +1,5 @@
 /** The commands that request a move, cancel it, and forgive a group's failure on a node. */
+import { keepsRefused } from "./causes.ts";
 import { levelOf } from "./levels.ts";
 import { currentSession, groupSpecOf, interfaceFault, leaseOf, nodeSpecOf, unreadiness } from "./query.ts";
 import { putLease } from "./records.ts";
@@ -75,7 +76,7 @@ export function forgive(ledger: Ledger, command: CommandOf<"forgive">): LedgerEv
   const lease = leaseOf(ledger, group);
   if (lease === null) return unknownGroup(command, group);
   // A refused member is not watched until it has stopped, so no word covers the rest of that time (G14).
-  if (lease.report?.cause === "refused" && lease.holder?.node === node) {
+  if (keepsRefused(lease.report) && lease.holder?.node === node) {
     const detail = `${node} has refused a member of ${group}. End the maintenance, and then repeat this.`;
     return refuse(command, "maintained", detail);
   }

@@ -258,7 +258,8 @@ function vacate(
   const { state, cause } = lease.report ?? {};
   const hasEscaped =
     (state === "stop-failed" && cause === "found-active") ||
-    (state === "restarting" && (cause === "unguarded" || cause === "refused")) ||
+    (state === "restarting" && cause === "unguarded") ||
+    cause === "refused" ||
     leavesDisk(ledger, session.id.node, lease.group);
   const enough = !hasEscaped && acceptedFor(lease, groupSpecOf(ledger, lease.group)).includes(proof.kind);
   if (armed && enough) {

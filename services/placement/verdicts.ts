@@ -44,7 +44,7 @@ export function whyHeldByRefusal(lease: Lease): string | null {
   if (state !== "vacant" || stopped?.kind !== "released") return null;
   const { node } = stopped.session;
   if (!isRefusedOn(lease, node)) return null;
-  // Only a Report has had the reason if the session has ended under maintenance.
+  // Only a Report has had the reason if the session has ended before the Release.
   const why =
     stopped.cause === "unguarded" ? describeFailure(lease, node) : " (leasehold log names the work)";
   return (

@@ -222,16 +222,29 @@ function refusedUnderMaintenance(): World {
   return world;
 }
 
-test("G14: a refusal under maintenance outlasts the session", () => {
-  const world = refusedUnderMaintenance();
-  world.pass(2 * TTL, false);
-  world.expire();
-  assert.equal(world.lease().state, "orphaned");
-  world.session = { ...world.session, number: 2 };
-  world.contact();
-  world.pass(10 * TTL);
-  assert.match(String(whyHeldByRefusal(world.lease())), /has refused it/);
-});
+function refusedWithFailingStop(): World {
+  const world = serving(4, withServer());
+  world.ending = ({ type }) => ({ ok: !/^(stop|kill)-service/.test(type), detail: "" });
+  world.feed({ type: "service-exited", group, member: "server", why: "", cause: "unguarded" });
+  world.pass(TTL);
+  return world;
+}
+
+for (const [when, refused] of [
+  ["under maintenance", refusedUnderMaintenance],
+  ["whose stop fails", refusedWithFailingStop],
+] as const)
+  test(`G14: a refusal ${when} outlasts the session`, () => {
+    const world = refused();
+    world.pass(2 * TTL, false);
+    world.expire();
+    assert.equal(world.lease().state, "orphaned");
+    world.ending = () => ({ ok: true, detail: "" });
+    world.session = { ...world.session, number: 2 };
+    world.contact();
+    world.pass(10 * TTL);
+    assert.match(String(whyHeldByRefusal(world.lease())), /has refused it/);
+  });
 
 test("G14: during that maintenance, only a revision that allows the orders lifts the refusal", () => {
   function isHeldAfter(word: (world: World) => void): boolean {
