@@ -149,10 +149,13 @@ test("G14: a command runs if it does not take the branch with run0 or at", async
 
 /** A client that has a server run `sleep 3495` in a container's scope, and a program that `apply` cannot read. */
 async function installEngine(): Promise<void> {
-  const order = `open(my $f, ">", "/run/engine"); print $f "$ARGV[0]\\n"; close($f); sleep 1`;
+  const order = `unlink("/run/answer"); open(my $f, ">", "/run/engine"); print $f "$ARGV[0]\\n"; close($f);
+    do { sleep 1 } until -e "/run/answer"`;
   await machine.write("/opt/run", order);
   await machine.write("/opt/up", '#!/usr/bin/perl\nchdir("/opt"); system("docker", @ARGV); sleep 1000');
-  const server = "while :; do read s < /run/engine; systemd-run --scope -u docker-1 sleep $s & done";
+  // It keeps the pipe open. Otherwise it may read a client's end as a second order.
+  const server = `while read s; do systemd-run --scope -u docker-1 setsid -f sleep $s; : > /run/answer
+    done <> /run/engine`;
   await machine.write("/run/dockerd", server);
   const setUp = "cp /usr/bin/perl /usr/local/bin/docker; chmod +x /opt/up; mkfifo /run/engine";
   await machine.run(["sh", "-c", `test -p /run/engine || { ${setUp}; systemd-run sh /run/dockerd; }`]);
