@@ -34,7 +34,7 @@ async function check(path: string, force: boolean) {
     warnings: [
       ...warnings,
       ...verdict.problems.map((each) => describeProblem(path, each)),
-      "the nodes are unfit for such a member until `leasehold apply` has taken it, if need be with --force",
+      "no node runs such a member until `leasehold apply` has taken it, if need be with --force",
     ],
   };
 }

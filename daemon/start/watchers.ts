@@ -51,10 +51,12 @@ export async function startWatchers(deps: StartDeps, opened: Opened, parts: Node
   });
   unaddressed.changed();
   const stopPolling = startPolling(deps, opened);
+  const { document: first, listedBootstrap } = opened.storage;
   const foreign = await patrol(
     file,
     {
-      document,
+      // A founder is ready for its first revision at once, so the scan before its start must judge that (G8).
+      document: () => (document() === first ? (listedBootstrap ?? first) : document()),
       ledger: replica.ledger,
       calls: opened.transports.calls,
       validUntil: () => replica.confirmedUntil,
@@ -70,7 +72,7 @@ export async function startWatchers(deps: StartDeps, opened: Opened, parts: Node
     watch.addresses,
     loop,
     log,
-    { ...deps, incarnation: opened.storage.incarnation, firstDocument: opened.storage.document },
+    { ...deps, incarnation: opened.storage.incarnation, firstDocument: first },
   );
   const stopCounters = shareCounters(parts);
   const onChange = (listener: () => void) => loop.onChange(listener);

@@ -209,3 +209,18 @@ test("a shutdown waits for the group to stop in reverse order, and leaves nothin
   const alive = ["pgrep", "--runstates", "R,S,D", "-f", "leasehold"];
   await until("nothing of it to be left", async () => (await machine.tryRun(alive)).stdout === "");
 });
+
+test("G8: a new cluster does not start a member that apply would refuse, not even once", async () => {
+  const unit = "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=touch /run/exported\nExecStop=true\n";
+  await machine.write("/etc/leasehold/cluster.yaml", CLUSTER.replace("demo.service", "export.service"));
+  await sh(`systemctl stop leaseholdd; cd /etc/leasehold; rm -r secrets /var/lib/leasehold/*
+    leasehold init --cluster cluster.yaml --out secrets`);
+  // As if `init` had run on a machine without it.
+  await machine.write("/etc/systemd/system/export.service", unit);
+  await sh("systemctl daemon-reload; systemctl start leaseholdd");
+  await until("the node to be unfit", async () =>
+    /n1.*export\.service/.test((await machine.tryRun(["leasehold", "status"])).stdout),
+  );
+  await wait(2000);
+  assert.notEqual((await machine.tryRun(["test", "-e", "/run/exported"])).status, 0);
+});
