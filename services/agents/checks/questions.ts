@@ -13,7 +13,7 @@ const QUESTIONS: Readonly<Record<string, RegExp>> = {
   pm2: /^((j|s|pretty)?list|ls?|ps|status|desc(ribe)?|show|info|ping|p?id|logs|env|report|stop|-[vV]|--version)$/,
   sv: /^(s|stat|status|check|d|down|stop)$/,
   circusctl: /^(status|d?stats|list(sockets)?|num(processes|watchers)|get|(global)?options|stop)$/,
-  tmux: /^(has(-session)?|ls[cpw]?|list-\w+|display(-message)?|capture(p|-pane)|show\S*|info|-V)$/,
+  tmux: /^(has(-session)?|ls[cpw]?|list-\w+|display(-message)?|capture(p|-pane)|show\S*|info|kill\S*|-V)$/,
 };
 /** Words between a client and its verb. */
 const NOUN = /^(compose|containers?|pod|service|stack|tasks?|guest)$/;

@@ -36,7 +36,13 @@ import { engineOf, pathOf } from "./engines.ts";
 import { guestServerAskedBy } from "./guests.ts";
 import { laterGuestIn } from "./laterguests.ts";
 import { type Asked, LAUNCH_MS, refuseLaunched } from "./launchedwork.ts";
-import { launcherAskedBy, launcherOfUnread, objectionTo, ownServerTest } from "./launchers.ts";
+import {
+  launcherAskedBy,
+  launcherCalledBy,
+  launcherOfUnread,
+  objectionTo,
+  ownServerTest,
+} from "./launchers.ts";
 import type { LeftWork } from "./leftwork.ts";
 import { CLIENT_FOLDERS, containerNamedBy } from "./namedcontainers.ts";
 import { servicesOrderedBy } from "./supervised.ts";
@@ -84,7 +90,7 @@ const mayReturn = ({ unit, state }: BegunUnit, own: readonly BegunUnit[]): boole
 const startsLastingWork = (call: readonly string[]): boolean =>
   basename(call[0] ?? "") === "systemd-run"
     ? !waitsForItsUnit(call)
-    : namesToStart(call).length > 0 || launcherAskedBy(call.join(" ")) !== undefined;
+    : namesToStart(call).length > 0 || launcherCalledBy(call) !== undefined;
 
 /** Where a resource's monitors run, until its stop does. */
 export interface Monitors {
@@ -227,7 +233,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
     if (spec.type !== "command" && !isOfStart && !isSpelt) return;
     if (OF_PODMAN.test(text) || isForOwnServer(text)) return;
     const program = basename(call[0] ?? "");
-    const launcher = launcherAskedBy(text) ?? (isOfStart ? launcherOfUnread(text) : undefined);
+    const launcher = launcherCalledBy(call) ?? (isOfStart ? launcherOfUnread(text) : undefined);
     // Any other resource relies on its guard only by the operator's word.
     const isOfGuests =
       GUEST_PROGRAMS.includes(program) && isOfStart && (spec.type !== "resource" || spec.onlyProcesses);
@@ -383,7 +389,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
     },
     calledByTask(call) {
       const text = call.join(" ");
-      if (launcherAskedBy(text) !== undefined) return called({ words: call, phase: "start" });
+      if (launcherCalledBy(call) !== undefined) return called({ words: call, phase: "start" });
       if (OF_PODMAN.test(text) || looks.has(text)) return;
       if (basename(call[0] ?? "") === "systemd-run")
         add(text, lookForSteps(watched, [text], before, beganAt));

@@ -7,6 +7,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { basename } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
+import { launchersOrderedBy } from "../checks/questions.ts";
 import { cgroupOf, type Process, processOf } from "../resources/strays.ts";
 import { hasSystemd } from "../systemctl.ts";
 import { memberOf } from "../tags.ts";
@@ -55,7 +56,7 @@ export function originOf(scope: string): string | undefined {
 }
 
 export const ITSELF = "the program itself as a command or a unit";
-/** The commands of tmux that run a program, or type into one. */
+/** The commands of tmux that are known to run a program, or to type into one. */
 const OF_TMUX = [
   String.raw`new|neww|new-[sw]\w*|split\S*|respawn\S*|send|send-keys|paste-buffer|pasteb`,
   "source|source-file|run|run-shell|if|if-shell|pipe-pane|pipep|popup|display-popup",
@@ -168,6 +169,18 @@ export const launcherAskedBy = (text: string): Launcher | undefined =>
   /^\s*(echo|printf)\s/.test(text)
     ? undefined
     : LAUNCHERS.find(({ name, request }) => request.test(text) || (name === "sv" && addsService(text)));
+
+/** For a call that the watcher has seen. Options and hooks of tmux run programs too, so only its questions are free. */
+export function launcherCalledBy(words: readonly string[]): Launcher | undefined {
+  const commands = words
+    .slice(1)
+    .join(" ")
+    .split(/;(?: |$)/);
+  const isOfTmux =
+    basename(words[0] ?? "") === "tmux" &&
+    launchersOrderedBy(commands.map((each) => `tmux ${each}`)).length > 0;
+  return isOfTmux ? TMUX : launcherAskedBy(words.join(" "));
+}
 
 /** The launcher of a call whose words the watcher could not read. */
 export const launcherOfUnread = (text: string): Launcher | undefined =>

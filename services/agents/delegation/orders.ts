@@ -11,9 +11,9 @@ import { makesLastingUnit, namesToStart, unitsStartedBy } from "./askedunits.ts"
 import { isHelper, isOfSystem } from "./begununits.ts";
 import { allLinks, disableSince, type Link } from "./enabledunits.ts";
 import { refuseLaunched } from "./launchedwork.ts";
-import { type Launcher, launcherAskedBy, OF_USERS } from "./launchers.ts";
+import { type Launcher, launcherAskedBy, launcherCalledBy, OF_USERS } from "./launchers.ts";
 import type { Request, Requester } from "./requests.ts";
-import { maySkipBoot, skippedBelow } from "./runhistory.ts";
+import { maySkipBoot, noteJobs, skippedBelow } from "./runhistory.ts";
 import { servicesOrderedBy } from "./supervised.ts";
 import { describeLaterUnleased, handOver, handOvers, type Unleased } from "./unleased.ts";
 import { isUsersOrder } from "./userunits.ts";
@@ -87,15 +87,18 @@ async function orderedAmong(names: readonly string[], { own, since }: Caller): P
     ...names.filter((name) => !ordered.includes(name)),
     ...newlyWantedBy(names.filter(isOfBoot), links),
   ];
+  const isFree = (unit: string, state: UnitState): boolean =>
+    isOfBoot(unit) ||
+    hasOwnGuard(unit) ||
+    isOfSystem(unit, state) ||
+    (isAsPackaged(state) && (own.includes(stemOf(unit)) || isHelper(unit)));
   for (const [name, state] of plain.length === 0 ? [] : await plainStates(plain)) {
     const [unit = name] = state.names;
     const startsNothing = !state.loaded && state.active === "inactive";
-    if (startsNothing || isOfBoot(unit) || hasOwnGuard(unit) || isOfSystem(unit, state)) continue;
-    const isKnown = isAsPackaged(state) && (own.includes(stemOf(unit)) || isHelper(unit));
-    if (isKnown) continue;
+    if (startsNothing || isFree(unit, state)) continue;
     if (!(await startsAtEachBoot(unit, links)) || (await maySkipBoot(unit, state, since))) ordered.push(unit);
   }
-  return ordered.length > 0 ? ordered : skippedBelow(plain, since);
+  return ordered.length > 0 ? ordered : skippedBelow(plain, since, isFree);
 }
 
 const orderOf = (unit: string): Unleased => ({
@@ -111,6 +114,7 @@ export async function ordersIn(steps: readonly string[], own: readonly string[])
   if (!hasSystemd()) return [];
   // The call of an init script reads as the start of its unit.
   const named = unitsStartedBy(steps).filter((unit) => !own.includes(stemOf(unit)));
+  if (named.length > 0) await noteJobs();
   const units = await orderedAmong(named, { own, since: monotonicNow() }).catch(() => []);
   const ofNewUnits = handOvers(steps, ITS_STOP_ENDS_ALL).filter(({ name }) => name.startsWith("system"));
   if (steps.some((step) => launcherAskedBy(step)?.name === "run0"))
@@ -127,7 +131,7 @@ export interface Order {
 
 /** A user's systemd is judged by the call alone, and a job of `at` is set aside. */
 export function launcherOrderedBy(words: readonly string[]): Launcher | undefined {
-  const launcher = launcherAskedBy(words.join(" "));
+  const launcher = launcherCalledBy(words);
   return launcher === undefined || launcher.name in OF_USERS || launcher.name === "at" ? undefined : launcher;
 }
 

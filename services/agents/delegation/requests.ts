@@ -35,7 +35,7 @@ import {
 import { type Call, watchCalls } from "./calls.ts";
 import { guestServerAskedBy } from "./guests.ts";
 import { LAUNCH_MS } from "./launchedwork.ts";
-import { launcherAskedBy, OF_USERS } from "./launchers.ts";
+import { launcherCalledBy, OF_USERS } from "./launchers.ts";
 import { OrderedUnits } from "./orderedunits.ts";
 import { launcherOrderedBy } from "./orders.ts";
 import type { Trial } from "./resource.ts";
@@ -130,7 +130,7 @@ export interface Request extends Pick<Call, "words" | "ids" | "begunAt"> {
 }
 
 const isRequest = (words: readonly string[]): boolean =>
-  isOrder(words) || launcherAskedBy(words.join(" ")) !== undefined || guestServerAskedBy(words) !== null;
+  isOrder(words) || launcherCalledBy(words) !== undefined || guestServerAskedBy(words) !== null;
 
 /** In the system's manager and in those of users. */
 async function lookAt(
@@ -139,7 +139,7 @@ async function lookAt(
   before: UnitRuns,
   since: Millis,
 ) {
-  const client = launcherAskedBy(words.join(" "))?.name ?? "";
+  const client = launcherCalledBy(words)?.name ?? "";
   // The `--user` of a call of `systemd-run` may be its program's.
   const [ofSystem, ofUsers] = await Promise.all([
     newUnitsOf(words, aftermath, before, since),

@@ -34,6 +34,7 @@ import {
   type Launcher,
   launchedBy,
   launcherAskedBy,
+  launcherCalledBy,
   launcherOfUnread,
   loginFactOf,
   type Placed,
@@ -160,7 +161,7 @@ async function orderedSupervisor(
   since: Millis,
 ): Promise<Launcher | undefined> {
   for (const { words: call, ids } of calls) {
-    const launcher = launcherAskedBy(call.join(" ")) ?? launcherOfUnread(call.join(" "));
+    const launcher = launcherCalledBy(call) ?? launcherOfUnread(call.join(" "));
     const order = launcher && {
       launcher,
       services: servicesOrderedBy(call, ids[0]),

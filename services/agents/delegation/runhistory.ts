@@ -1,8 +1,7 @@
 /** systemd does not tell a restart from a first start, so the node remembers since when each unit runs (G14). */
 import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
-import { hasOwnGuard } from "../reserved.ts";
-import { hasBootedBy, systemctl } from "../systemctl.ts";
+import { hasSystemd, systemctl } from "../systemctl.ts";
 import { monotonicNow, plainStates, runs, type UnitState } from "../unit.ts";
 import { beginningOf, unitRuns } from "./begununits.ts";
 
@@ -20,38 +19,55 @@ export function noteRuns(): void {
 /** Also if it has been restarted since. */
 export const ranBefore = (unit: string, time: Millis): boolean => (runningSince.get(unit) ?? time) < time;
 
-const CONDITION = /^\s*((Condition|Assert)\w+|ExecCondition)\s*=\s*\S/m;
-/** With "!", it is mostly a switch that an administrator may set, as that of ssh. */
-const DEMAND = /^\s*((Condition|Assert)\w+|ExecCondition)\s*=\s*\|?[^!|\s]/m;
+/** The latest looks at systemd's queue. */
+let queues: readonly { readonly at: Millis; readonly units: readonly string[] }[] = [];
+const QUEUES_MAX = 100;
+const QUEUE_MS: Millis = 5000;
+
+/** Await it just before a member starts, because the boot may be about to start what the member asks for. */
+export async function noteJobs(): Promise<void> {
+  const text = hasSystemd() ? await systemctl(["list-jobs", "--no-legend", "--full"]).catch(() => "") : "";
+  const units = [...text.matchAll(/^\s*\d+\s+(\S+)\s+(?:re)?start\s/gm)].map(([, unit = ""]) => unit);
+  queues = [...queues, { at: monotonicNow(), units }].slice(-QUEUES_MAX);
+}
+
+/** `time` has passed through another clock. */
+const wasQueued = (unit: string, time: Millis): boolean =>
+  queues.findLast(({ at }) => at <= time + 2 && at > time - QUEUE_MS)?.units.includes(unit) === true;
+
+/** No program changes what these ask about. */
+const FIXED =
+  "ACPower|Architecture|Capability|ControlGroup|CPU|Firmware|FirstBoot|Kernel|Memory|Security|Virt";
+const CONDITION = new RegExp(
+  String.raw`^\s*((Condition|Assert)(?!${FIXED})\w+|ExecCondition)\s*=[ \t]*\S`,
+  "m",
+);
 /** A call may be judged before systemd has run its jobs. */
 const JOBS_MS: Millis = 1000;
 
-const textOf = (unit: string): Promise<string> => systemctl(["cat", "--", unit]).catch(() => "");
-
-const wasUp = (unit: string, { active, startedAt }: UnitState, time: Millis): boolean =>
-  ranBefore(unit, time) || (active !== "inactive" && startedAt < time);
-
-const hasSitesText = ({ isSites, dropIns = [] }: UnitState): boolean =>
-  isSites === true || dropIns.some((path) => path.startsWith("/etc/") && !/leasehold[^/]*$/.test(path));
-
 /** Of an enabled unit: it was down at that time, and a member may have made its condition true. */
 export async function maySkipBoot(unit: string, state: UnitState, time: Millis): Promise<boolean> {
-  if (wasUp(unit, state, time)) return false;
-  const text = await textOf(unit);
-  if (hasSitesText(state) && DEMAND.test(text)) return true;
-  // The boot or a trigger may be about to start it.
-  return CONDITION.test(text) && state.triggers.length === 0 && (await hasBootedBy(time));
+  const wasUp = ranBefore(unit, time) || (state.active !== "inactive" && state.startedAt < time);
+  if (wasUp || wasQueued(unit, time)) return false;
+  // A text that cannot be read may have one.
+  return systemctl(["cat", "--", unit]).then(
+    (text) => CONDITION.test(text),
+    () => true,
+  );
 }
 
-/** The site's services of that kind which those units pull in, and which have begun since that time. */
-export async function skippedBelow(units: readonly string[], time: Millis): Promise<string[]> {
+/** The services of that kind which those units pull in, and which have begun since that time. */
+export async function skippedBelow(
+  units: readonly string[],
+  time: Millis,
+  isFree: (unit: string, state: UnitState) => boolean,
+): Promise<string[]> {
   if (units.length === 0) return [];
   const tree = await systemctl(["list-dependencies", "--all", "--plain", "--", ...units]);
-  const below = [...new Set(tree.match(/\S+\.service$/gm))].filter((unit) => !hasOwnGuard(unit));
+  const below = [...new Set(tree.match(/\S+\.service$/gm))];
   const suspects: string[] = [];
   for (const [unit, state] of below.length === 0 ? [] : await plainStates(below))
-    if (hasSitesText(state) && !wasUp(unit, state, time) && DEMAND.test(await textOf(unit)))
-      suspects.push(unit);
+    if (state.loaded && !isFree(unit, state) && (await maySkipBoot(unit, state, time))) suspects.push(unit);
   if (suspects.length === 0) return [];
   await wait(JOBS_MS);
   return [...(await plainStates(suspects))].flatMap(([unit, state]) => (runs(state) ? unit : []));

@@ -20,7 +20,7 @@ import {
   resumeRequests,
   runsBefore,
 } from "./requests.ts";
-import { noteRuns, ranBefore } from "./runhistory.ts";
+import { noteJobs, noteRuns, ranBefore } from "./runhistory.ts";
 
 const RETRY_MS: Millis = 1000;
 
@@ -135,6 +135,7 @@ export class OrderWatch {
   async during(start: () => Promise<void>, state: UnitState | null, isAdopted: boolean): Promise<void> {
     const { starting } = filesOf(this.#member.runtimeDirectory, this.#member.name);
     if (isAdopted && !existsSync(starting)) return start();
+    if (!isAdopted && !this.#member.mayOrder()) await noteJobs();
     const noted = isAdopted ? notedIn(starting) : [];
     const beganAt = noted[0]?.beganAt ?? bootNow();
     const calls = new Map(noted.flatMap((each) => each.calls).map((call) => [call.words.join(" "), call]));

@@ -15,6 +15,7 @@ import { watchEnabling } from "../delegation/enabledunits.ts";
 import { stopLeftUnits } from "../delegation/leftunits.ts";
 import { requestsNoted, watchRequests } from "../delegation/requests.ts";
 import { refuse, suspectsOfStart, tryProcesses, trySuspects } from "../delegation/resource.ts";
+import { noteJobs } from "../delegation/runhistory.ts";
 import { noteStartedUnits } from "../delegation/startedunits.ts";
 import { groupOf } from "../files.ts";
 import { bootId } from "../storage/kernelfiles.ts";
@@ -31,7 +32,7 @@ import {
   resumeNotes,
   unitsOnlyOf,
 } from "./askednotes.ts";
-import { agentOf, isPackagedStorage, mayWrapUnits, missingAgent } from "./kinds.ts";
+import { agentOf, givesOwnOrders, isPackagedStorage, mayWrapUnits, missingAgent } from "./kinds.ts";
 import { lsbProgram } from "./lsb.ts";
 import { hasLeftovers, operate } from "./operations.ts";
 import type { ResourceRecord } from "./records.ts";
@@ -133,6 +134,7 @@ export async function startResource(
     warn: (text: string) => deps.onTrouble(name, text),
   };
   let mayHaveUnit = false;
+  if (spec.mayNotOrder && givesOwnOrders(spec)) await noteJobs();
   const requests = spec.reliesOnGuard ? null : watchRequests(requesterOf(deps, spec), cancel);
   const judgedStart = async (): Promise<void> => {
     const { units, processes, launcher } = await suspectsOfStart(trial);

@@ -357,12 +357,37 @@ test("G14: an enabled unit that the boot skips by a condition is no unit of the 
   assert.equal((await driver.ask("start", LISTED)).value, null, "it ran before");
 });
 
+test("G14: so is a package's unit with a trigger, unless its start was queued before the member's", async (t) => {
+  const write = (name: string, text: string) => machine.write(`/usr/lib/systemd/system/${name}`, text);
+  await write("gated.timer", "[Timer]\nOnActiveSec=1d\n");
+  await write("slow.service", "[Service]\nType=oneshot\nExecStart=sleep 1000\n");
+  await write(
+    "gated.service",
+    "[Unit]\nConditionPathExists=!/run/off\nAfter=slow.service\nStartLimitIntervalSec=0\n" +
+      "[Service]\nExecStart=sleep 1000\n[Install]\nWantedBy=default.target\n",
+  );
+  await machine.run(["sh", "-c", "systemctl enable gated; systemctl start gated.timer"]);
+  t.after(() => machine.tryRun(["systemctl", "disable", "--now", "gated.timer", "gated", "slow"]));
+  const calls = `${SYSTEMCTL} stop slow; ${thrice(`${SYSTEMCTL} start gated`)}`;
+  await machine.write("/run/hides", `system q(${calls})`);
+  await install("perl /run/hides");
+  for (const order of [await withoutWord(calls), LISTED]) {
+    const driver = newDriver();
+    assert.match(String((await driver.ask("start", order)).value), /start gated\.service/);
+    assert.equal((await driver.ask("stop")).value, null);
+    await machine.run(["systemctl", "start", "--no-block", "slow", "gated"]);
+    assert.equal((await driver.ask("start", order)).value, null, "as during a boot");
+    assert.equal((await driver.ask("stop")).value, null);
+    await machine.run(["systemctl", "stop", "gated"]);
+  }
+});
+
 test("G14: work in another's tmux is an order, and in the member's own it is none", async (t) => {
   if ((await machine.tryRun(["tmux", "-V"])).status !== 0) return t.skip("no tmux");
   await machine.run(["systemd-run", "-p", "Type=forking", "tmux", "-L", "other", "new", "-d", "sleep 3488"]);
   t.after(() => machine.tryRun(["tmux", "-L", "other", "kill-server"]));
   const inServer = (name: string): string => thrice(`tmux -L ${name} new -d sleep 3487`);
-  const besideItsOwn = `tmux -L mine new -d sleep 3487; ${thrice('tmux -L other run-shell -b "sleep 3487"')}`;
+  const besideItsOwn = `tmux -L mine new -d sleep 3487; ${thrice('tmux -L other run-s -b "sleep 3487"')}`;
   await machine.write("/run/hides", `system q(${besideItsOwn})`);
   await install("perl /run/hides");
   const driver = newDriver();
