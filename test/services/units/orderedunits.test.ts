@@ -5,6 +5,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { machine, newDriver, startUserManager, until } from "./machine.ts";
 import { CALLS, hasLogind, isRunning, MARKING, script } from "./members.ts";
 
+const RUNTIME = "/run/leasehold-test";
 const WORK = "/usr/bin/sleep 3471";
 /** The call that starts it lasts, so that no load hides it from the watcher. */
 const workerFor = (target: string) =>
@@ -245,25 +246,30 @@ for (const [what, front] of [
     assert.equal(await isRunning(WORK), false);
   });
 
-for (const [when, startsFor] of [
-  ["after", 0],
-  ["during", 14],
+for (const [when, preparation] of [
+  ["after", "true"],
+  ["during", "sh -c 'until [ -e /run/next ]; do sleep 0.1; done'"],
 ] as const)
   test(`the next daemon spares a unit that a stranger has enabled ${when} an order`, async (t) => {
     await install(":");
-    await write("front.service", `[Service]\nExecStartPre=sleep ${startsFor}\nExecStart=sleep 999\n`);
-    await machine.run(["sh", "-c", "rm -f /run/due; systemctl daemon-reload"]);
+    await write("front.service", `[Service]\nExecStartPre=${preparation}\nExecStart=sleep 999\n`);
+    await machine.run(["sh", "-c", "rm -f /run/due /run/next; systemctl daemon-reload"]);
     const orders = `until [ -e /run/due ]; do sleep 0.1; done; ${thrice("systemctl enable --now worker")}`;
     await machine.run(["systemd-run", "-u", "puppet", "sh", "-c", `${orders}; sleep 999`]);
     t.after(() => machine.run(["systemctl", "stop", "puppet", "front.target"]));
     await write("front.target", "[Unit]\nWants=front.service\n");
     const member = await hardScript("systemctl start --no-block front.target");
     await newDriver().ask("start", member);
-    await machine.run(["sh", "-c", "sleep 4; : >/run/due; sleep 5"]);
+    const isNoted = async (text: string) => (await outputOf(`grep -rlD skip '${text}' ${RUNTIME}`)) !== "";
+    await until("the order", () => isNoted("front.service"));
+    if (when === "after") await until("its end", () => isNoted('"calls":..,'));
+    await machine.write("/run/due", "");
+    await until("the stranger's work", () => isRunning(WORK));
+    if (when === "during") await until("its note", () => isNoted('"strangers":."worker'));
     await machine.run(["pkill", "-KILL", "-f", "unitdriver"]);
     const next = newDriver();
     assert.equal((await next.ask("start", { ...member, adopt: true })).value, null);
-    await machine.run(["sleep", "3"]);
+    await machine.run(["sh", "-c", "sleep 2; : >/run/next; sleep 2"]);
     assert.equal((await next.ask("stop")).value, null);
     assert.deepEqual(
       [await isRunning(WORK), await outputOf("systemctl is-enabled worker")],
