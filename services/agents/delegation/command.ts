@@ -36,17 +36,12 @@ import { engineOf, pathOf } from "./engines.ts";
 import { guestServerAskedBy } from "./guests.ts";
 import { laterGuestIn } from "./laterguests.ts";
 import { type Asked, LAUNCH_MS, refuseLaunched } from "./launchedwork.ts";
-import {
-  launcherAskedBy,
-  launcherCalledBy,
-  launcherOfUnread,
-  objectionTo,
-  ownServerTest,
-} from "./launchers.ts";
+import { launcherAskedBy, launcherCalledBy, launcherOfUnread, objectionTo } from "./launchers.ts";
 import type { LeftWork } from "./leftwork.ts";
 import { CLIENT_FOLDERS, containerNamedBy } from "./namedcontainers.ts";
 import { servicesOrderedBy } from "./supervised.ts";
 import { certainStepsOf, isShell, stepsOf, textsOfCommands } from "./texts.ts";
+import { ownServerTest } from "./tmuxservers.ts";
 import { type Look, lookForCall, lookForSteps, lookForUnforeseen, NEWS_MS, STARTS } from "./unitlooks.ts";
 import { isUsersOrder, namesInStep, stopUserUnits, unneededAmong } from "./userunits.ts";
 
@@ -255,6 +250,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
       asked.set(server, {
         since: earlier?.since ?? (isEarly ? watchedFrom : calledAt),
         services: [...new Set([...(earlier?.services ?? []), ...servicesOrderedBy(call, ids?.[0])])],
+        texts: [...new Set([...(earlier?.texts ?? []), text])],
         isUnread: call.length === 1 || earlier?.isUnread === true,
       });
       news.abort();
@@ -288,7 +284,11 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
     const launcher = launcherAskedBy(step);
     if (launcher === undefined || isForOwnServer(step)) continue;
     const services = [...(asked.get(launcher)?.services ?? []), ...namesInStep(launcher.name, step)];
-    asked.set(launcher, { since: watchedFrom, services });
+    asked.set(launcher, {
+      since: watchedFrom,
+      services,
+      texts: [...(asked.get(launcher)?.texts ?? []), step],
+    });
   }
   const ending = new AbortController();
   const refused: BegunUnit[] = [];

@@ -21,6 +21,7 @@ import type { LeftWork, Work } from "./leftwork.ts";
 import { containersOfOthers } from "./owncontainers.ts";
 import { workOfOrder } from "./supervised.ts";
 import { isTagOf } from "./tasktags.ts";
+import { serversAskedBy } from "./tmuxservers.ts";
 
 /** How long before and after the news of a call a launcher may start its program. */
 export const LAUNCH_MS: Millis = 1000;
@@ -40,6 +41,8 @@ interface Watched {
 interface Request {
   /** From when on the launcher's new processes count, or the new guests. */
   readonly since: Millis;
+  /** Of the calls, and of the steps that stand for one. */
+  readonly texts: readonly string[];
   /** Those that a supervisor was seen to be asked for. */
   readonly services?: readonly string[];
   /** The call may have been a stranger's, or only a query. */
@@ -53,7 +56,7 @@ export type Asked = Map<Launcher | string, Request>;
 async function workOf(
   launcher: Launcher,
   watched: Watched,
-  since: Millis,
+  request: Request,
   rounds = LAUNCH_ROUNDS,
 ): Promise<Placed[]> {
   const { spec, runtimeDirectory } = watched;
@@ -63,12 +66,15 @@ async function workOf(
     launcher.isSupervisor
       ? member?.split(".")[0] === spec.name.split(".")[0]
       : isTagOf(runtimeDirectory, spec.name, member);
+  const servers = all.filter(({ program }) => launcher.server?.test(program));
   // A member with a tmux server of its own may ask another one too.
-  const hasOneServer = ![...BRIEF_CLIENTS, "tmux"].includes(launcher.name);
-  if (hasOneServer && all.some(({ member, program }) => isOwn(member) && launcher.server?.test(program)))
-    return [];
+  const isOwnAsked =
+    launcher.name === "tmux"
+      ? serversAskedBy(request.texts, servers).every(({ member }) => isOwn(member))
+      : !BRIEF_CLIENTS.includes(launcher.name) && servers.some(({ member }) => isOwn(member));
+  if (isOwnAsked && servers.length > 0) return [];
   // The server may be that of another member, which does not stop with this one.
-  const begun = begunSince(all, since);
+  const begun = begunSince(all, request.since);
   // An order to a user's systemd makes no process in a service that runs already.
   const older = launcher.name in OF_USERS ? all.filter((each) => !begun.includes(each)) : [];
   const work = launchedBy(launcher, begun, all).filter(
@@ -77,10 +83,10 @@ async function workOf(
   if (work.length > 0) await wait(LAUNCH_MS);
   const lasting = work.filter(stillRuns);
   const clients = all.filter(
-    ({ member, program }) => member === spec.name && program.split(":")[0] === launcher.name,
+    ({ member, program }) => member === spec.name && program.replace(": client", "") === launcher.name,
   );
   if (lasting.length === 0)
-    return clients.length > 0 && rounds > 0 ? workOf(launcher, watched, since, rounds - 1) : [];
+    return clients.length > 0 && rounds > 0 ? workOf(launcher, watched, request, rounds - 1) : [];
   // The unit of run0 is named after its client, which proves whose it is.
   const units = launcher.name === "run0" ? clients.map(({ pid }) => `run-p${pid}-i*.service`) : [];
   if (units.length > 0) await systemctl(["stop", "--", ...units]).catch(() => {});
@@ -94,13 +100,14 @@ async function workOf(
 export async function refuseLaunched(asked: Asked, watched: Watched): Promise<string | null> {
   const { spec, runtimeDirectory } = watched;
   const found = await Promise.all(
-    [...asked].map(async ([server, { since, services = [], isUnread }]): Promise<Work[]> => {
+    [...asked].map(async ([server, request]): Promise<Work[]> => {
+      const { since, services = [], isUnread } = request;
       asked.delete(server);
       if (typeof server === "string")
         return workOfGuests(server, spec.name, runtimeDirectory, since, () =>
           containersOfOthers(filesOf(runtimeDirectory, spec.name).containers),
         );
-      const atOnce = await workOf(server, watched, since);
+      const atOnce = await workOf(server, watched, request);
       // A step of the text is known before its call, and a refusal would leave that call unjudged.
       const meanwhile = atOnce.length > 0 ? (asked.get(server)?.services ?? []) : [];
       const order = {

@@ -11,6 +11,7 @@ import { launchersOrderedBy } from "../checks/questions.ts";
 import { cgroupOf, type Process, processOf } from "../resources/strays.ts";
 import { hasSystemd } from "../systemctl.ts";
 import { memberOf } from "../tags.ts";
+import { usersOfTmux } from "./tmuxservers.ts";
 
 export interface Launcher {
   readonly name: string;
@@ -186,27 +187,8 @@ export function launcherCalledBy(words: readonly string[]): Launcher | undefined
 export const launcherOfUnread = (text: string): Launcher | undefined =>
   BRIEF_CLIENTS.includes(text) ? LAUNCHERS.find(({ name }) => name === text) : undefined;
 
-/** Call it before a member starts. A tmux server with a name is the member's own, unless it runs already. */
-export function ownServerTest(): (request: string) => boolean {
-  const sockets = textOf("/proc/net/unix");
-  return (request) => {
-    const name = /tmux\s+(?:-\w+\s+|-f\s+\S+\s+)*?-[a-z\d]*[LS]\s*(\S+)/.exec(request)?.[1];
-    return name !== undefined && !sockets.includes(`/${basename(name)}\n`);
-  };
-}
-
 export const refusalOf = ({ name, instead }: Pick<Launcher, "name" | "instead">, what: string): string =>
   `it has ${name} run ${what}, where no guard ends it with the lease; write ${instead} in its place`;
-
-/** The names and ids of the users whose default tmux server runs. */
-function usersOfTmux(): string[] {
-  const ids = [...textOf("/proc/net/unix").matchAll(/\/tmux-(\d+)\/default$/gm)].map(([, id]) => id!);
-  const accounts = textOf("/etc/passwd").split("\n");
-  return [
-    ...ids,
-    ...accounts.flatMap((line) => (ids.includes(line.split(":")[2]!) ? line.split(":", 1) : [])),
-  ];
-}
 
 /** The words of a step that changes the user, one of which names that user. */
 function usersIn(step: string): string[] | null {

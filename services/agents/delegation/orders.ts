@@ -143,7 +143,7 @@ async function hasLaunched(
   { words, ids, begunAt }: Request,
   member: Member,
 ): Promise<boolean> {
-  const request = { since: begunAt, services: servicesOrderedBy(words, ids[0]) };
+  const request = { since: begunAt, services: servicesOrderedBy(words, ids[0]), texts: [words.join(" ")] };
   // The member's own stop may end that work, and the refusal holds the group for the rest.
   const watched = { ...member, spec: member, leftWork: { record() {} } };
   return (await refuseLaunched(new Map([[launcher, request]]), watched)) !== null || launcher.name === "run0";

@@ -95,6 +95,7 @@ export async function startResource(
   earlier: Programs = {},
 ): Promise<void> {
   const { name, startTimeout: timeout, stopTimeout } = spec;
+  if (spec.mayNotOrder && givesOwnOrders(spec)) await noteJobs();
   const openRequests = spec.reliesOnGuard ? undefined : { beganAt: bootNow(), calls: [] };
   // The stop before this start has removed the last record.
   const record = (phase: ResourceRecord["phase"]) =>
@@ -134,7 +135,6 @@ export async function startResource(
     warn: (text: string) => deps.onTrouble(name, text),
   };
   let mayHaveUnit = false;
-  if (spec.mayNotOrder && givesOwnOrders(spec)) await noteJobs();
   const requests = spec.reliesOnGuard ? null : watchRequests(requesterOf(deps, spec), cancel);
   const judgedStart = async (): Promise<void> => {
     const { units, processes, launcher } = await suspectsOfStart(trial);

@@ -368,7 +368,7 @@ test("G14: so is a package's unit with a trigger, unless its start was queued be
   );
   await machine.run(["sh", "-c", "systemctl enable gated; systemctl start gated.timer"]);
   t.after(() => machine.tryRun(["systemctl", "disable", "--now", "gated.timer", "gated", "slow"]));
-  const calls = `${SYSTEMCTL} stop slow; ${thrice(`${SYSTEMCTL} start gated`)}`;
+  const calls = `${thrice("systemctl start --no-block gated")}; systemctl stop slow`;
   await machine.write("/run/hides", `system q(${calls})`);
   await install("perl /run/hides");
   for (const order of [await withoutWord(calls), LISTED]) {
@@ -395,7 +395,10 @@ test("G14: work in another's tmux is an order, and in the member's own it is non
     assert.match(String((await driver.ask("start", order)).value), /it calls "tmux", .*--force/);
     assert.equal((await driver.ask("stop")).value, null);
   }
-  assert.equal((await driver.ask("start", await withoutWord(inServer("own")))).value, null);
+  const opening = "for i in $(seq 20); do tmux -L other neww -d sleep 3486; sleep 0.2; done";
+  await machine.run(["systemd-run", "sh", "-c", opening]);
+  const answer = await driver.ask("start", await withoutWord(inServer("own")));
+  assert.equal(answer.value, null, "while a stranger opens windows");
 });
 
 test("X3: a start by hand that was interrupted before the unit became a member does not fail its start", async () => {
