@@ -79,6 +79,12 @@ export interface Caller {
   readonly since: Millis;
 }
 
+const isFree = (unit: string, state: UnitState, own: Caller["own"]): boolean =>
+  isOfBoot(unit) ||
+  hasOwnGuard(unit) ||
+  isOfSystem(unit, state) ||
+  (isAsPackaged(state) && (own.includes(stemOf(unit)) || isHelper(unit)));
+
 /** Throws if systemd does not answer. */
 async function orderedAmong(names: readonly string[], { own, since }: Caller): Promise<string[]> {
   const ordered = names.filter(isPattern);
@@ -87,18 +93,13 @@ async function orderedAmong(names: readonly string[], { own, since }: Caller): P
     ...names.filter((name) => !ordered.includes(name)),
     ...newlyWantedBy(names.filter(isOfBoot), links),
   ];
-  const isFree = (unit: string, state: UnitState): boolean =>
-    isOfBoot(unit) ||
-    hasOwnGuard(unit) ||
-    isOfSystem(unit, state) ||
-    (isAsPackaged(state) && (own.includes(stemOf(unit)) || isHelper(unit)));
   for (const [name, state] of plain.length === 0 ? [] : await plainStates(plain)) {
     const [unit = name] = state.names;
     const startsNothing = !state.loaded && state.active === "inactive";
-    if (startsNothing || isFree(unit, state)) continue;
+    if (startsNothing || isFree(unit, state, own)) continue;
     if (!(await startsAtEachBoot(unit, links)) || (await maySkipBoot(unit, state, since))) ordered.push(unit);
   }
-  return ordered.length > 0 ? ordered : skippedBelow(plain, since, isFree);
+  return ordered;
 }
 
 const orderOf = (unit: string): Unleased => ({
@@ -152,7 +153,12 @@ async function hasLaunched(
 /** Null if the call is no order. A link that would hide it next time is removed. Throws if systemd does not answer. */
 export async function orderIn(call: Request, caller: Caller, member: Member): Promise<Order | null> {
   const { words } = call;
-  const ordered = await orderedAmong(namesToStart(words), caller);
+  const names = namesToStart(words);
+  const named = await orderedAmong(names, caller);
+  const ordered =
+    named.length > 0
+      ? named
+      : await skippedBelow(names, caller.since, (unit, state) => isFree(unit, state, caller.own));
   const units = ordered.filter((unit) => !isPattern(unit));
   await disableSince(units, caller.since).catch(() => []);
   if (ordered[0] !== undefined) return { why: describeLaterUnleased(orderOf(ordered[0])), units };

@@ -63,12 +63,13 @@ export async function skippedBelow(
   isFree: (unit: string, state: UnitState) => boolean,
 ): Promise<string[]> {
   if (units.length === 0) return [];
-  const tree = await systemctl(["list-dependencies", "--all", "--plain", "--", ...units]);
-  const below = [...new Set(tree.match(/\S+\.service$/gm))];
-  const suspects: string[] = [];
+  const [tree] = await Promise.all([
+    systemctl(["list-dependencies", "--all", "--plain", "--", ...units]),
+    wait(JOBS_MS),
+  ]);
+  const below = [...new Set(tree.match(/\S+\.service$/gm))].filter((unit) => !ranBefore(unit, time));
+  const skipped: string[] = [];
   for (const [unit, state] of below.length === 0 ? [] : await plainStates(below))
-    if (state.loaded && !isFree(unit, state) && (await maySkipBoot(unit, state, time))) suspects.push(unit);
-  if (suspects.length === 0) return [];
-  await wait(JOBS_MS);
-  return [...(await plainStates(suspects))].flatMap(([unit, state]) => (runs(state) ? unit : []));
+    if (runs(state) && !isFree(unit, state) && (await maySkipBoot(unit, state, time))) skipped.push(unit);
+  return skipped;
 }
