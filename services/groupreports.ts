@@ -259,11 +259,12 @@ export function reportState(context: ReportContext, localGroups: readonly LocalG
     // A long start reports each step that lasts, or `status` would name a wait that is over.
     const isStepLong = state === "starting" && context.now - local.whySince >= PASSING_TTLS * basis.ttl;
     const cause = state !== "running" && local.gaveUp?.cause === "unguarded" ? "refused" : local.cause;
+    const { token, why, gaveUp } = local;
+    const reason = cause === "refused" && !why.includes(gaveUp!.why) ? `${why}; also, ${gaveUp!.why}` : why;
     const told = lease?.of.report?.cause;
     const outdated = failing
       ? hasNewCause(local, lease, basis.view.level)
-      : ((isStepLong || (state === "stopping" && local.isDelayed)) &&
-          lease?.of.report?.reason !== local.why) ||
+      : ((isStepLong || (state === "stopping" && local.isDelayed)) && lease?.of.report?.reason !== reason) ||
         (cause === "unguarded" && told === "other") ||
         (cause === "refused" && (told ?? cause) !== cause);
     if (!mine || state === null || (lease.reported === state && lease.failing === failing && !outdated)) {
@@ -271,7 +272,6 @@ export function reportState(context: ReportContext, localGroups: readonly LocalG
       continue;
     }
     if (passing.has(state) && context.now - local.since < PASSING_TTLS * basis.ttl) continue;
-    const { token, why: reason } = local;
     const content = `${token} ${state} ${cause} ${reason}`;
     const unwell = failing ? ({ failing: true } as const) : {};
     if (isPending(proposals, key, content, context.now)) continue;

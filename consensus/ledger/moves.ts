@@ -80,6 +80,10 @@ export function forgive(ledger: Ledger, command: CommandOf<"forgive">): LedgerEv
     const detail = `${node} has refused a member of ${group}. End the maintenance, and then repeat this.`;
     return refuse(command, "maintained", detail);
   }
+  if (lease.state !== "vacant" && lease.holder?.node === node && lease.refusedOn?.includes(node)) {
+    const detail = `${node} has refused a member of ${group}. Repeat this once that node has stopped the group.`;
+    return refuse(command, "not-ready", detail);
+  }
   const failures = new Map(lease.failures);
   if (!failures.delete(node)) {
     return refuse(command, "duplicate", `No failure of ${group} on ${node} is remembered.`);

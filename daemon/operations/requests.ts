@@ -181,12 +181,15 @@ function stop(group: GroupName, by: string): OperationPlan<Stage> {
 /** Also clears the group's failures: an operator who starts it is assumed to have fixed their cause. */
 function start(group: GroupName, by: string, why: WhyNowhere, { leases }: Ledger): OperationPlan<Stage> {
   const failed = [...(leases.get(group)?.failures.keys() ?? [])];
+  const refusers = leases.get(group)?.refusedOn ?? [];
+  const word =
+    refusers.length === 0 ? "" : `, by your word that no refused work is left on ${list(refusers)}`;
   return {
     commands: [
       { type: "want", group, running: true, by },
       ...failed.map((node) => ({ type: "forgive", group, node }) as const),
     ],
-    wanted: `${group} should run`,
+    wanted: `${group} should run${word}`,
     look: (ledger) => {
       const lease = ledger.leases.get(group);
       if (lease === undefined) return undone(`${group} is not a group of the cluster any more`);

@@ -225,7 +225,7 @@ function refusedUnderMaintenance(): World {
 function refusedWithFailingStop(): World {
   const world = serving(4, withServer());
   world.ending = ({ type }) => ({ ok: !/^(stop|kill)-service/.test(type), detail: "" });
-  world.feed({ type: "service-exited", group, member: "server", why: "", cause: "unguarded" });
+  world.feed({ type: "service-exited", group, member: "server", why: "its order", cause: "unguarded" });
   world.pass(TTL);
   return world;
 }
@@ -245,6 +245,16 @@ for (const [when, refused] of [
     world.pass(10 * TTL);
     assert.match(String(whyHeldByRefusal(world.lease())), /has refused it/);
   });
+
+test("G14: a failing stop names the refusal, and no retry lifts that before the group has stopped", () => {
+  const world = refusedWithFailingStop();
+  assert.match(String(world.lease().report?.reason), /not stopped.*its order/);
+  world.commit({ type: "forgive", group, node: SELF });
+  world.pass(2 * TTL, false);
+  world.expire();
+  world.commit({ type: "forgive", group, node: SELF });
+  assert.deepEqual(world.lease().refusedOn, [SELF]);
+});
 
 test("G14: during that maintenance, only a revision that allows the orders lifts the refusal", () => {
   function isHeldAfter(word: (world: World) => void): boolean {
