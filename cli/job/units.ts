@@ -1,16 +1,13 @@
 /** The units whose end a job awaits, as by `systemd-run --wait`. They are no descendants, so they end apart (G13). */
+import { FLAGS, HAS_VALUE } from "../../services/agents/delegation/runneroptions.ts";
 import { DOOMED, PERL_ENDING } from "../../services/agents/delegation/unitending.ts";
 
 /** Options of systemd-run. */
 export const WAITS = /^(--(wait|pipe|pty|shell)|-[qrdG]*[PtS]\w*)$/;
 const OTHER_MACHINE = /^(--(host|machine|capsule)\b|-[HMC])/;
-/** The options whose value may be the next word: of systemctl, of systemd-run, and further ones of run0. */
-const HAS_VALUE =
-  /^(-[ptsnoHMC]|--(job-mode|property|type|state|signal|lines|output|kill-whom|host|machine))$/;
-const RUNNERS_VALUE =
-  /^(-[qrdGPt]*[upEHMC]|--(unit|[\w-]*(property|directory|type)|description|slice|[ug]id|nice))$/;
-const OTHER_VALUE =
-  /^(-[gD]|--(setenv|host|machine|capsule|job-mode|background|group|chdir|on-\w+(-\w+)?(?<!change)))$/;
+/** The verbs of systemctl that wait for a start. */
+const STARTS =
+  /^((try-|cond|force-)?re(start|load)|start|(try-)?reload-or-(try-)?restart|isolate|(re)?enable)$/;
 
 /** Adds to `PERL_ENDING`. `look_at_caller` follows the units that a client waits for. */
 export const PERL_CALLERS = String.raw`
@@ -27,17 +24,24 @@ sub unit_of_runner {
   return grep { stranger_of($manager) || get("$folder/$_") =~ /^ExecStart=.*\Q$program\E"/m }
     grep { /^\S+\.service$/ && index($heap, "\0$_\0") >= 0 } readdir($units);
 }
-# Returns its options without their values, and its other words. Those of a runner begin with its program.
+my @FLAGS = qw(${FLAGS.join(" ")});
+# Returns its options without their values, and its other words from the verb or the program on.
 sub parted {
   my ($program, @words) = @_;
   my (@options, @others);
   while (defined(my $word = shift(@words))) {
     if ($word eq '--' || $word !~ /^-/ && $program ne 'systemctl') { push(@others, $word eq '--' ? () : $word); last }
+    my @fitting = $word =~ /^--(?!slice$)/ ? grep { index($_, $word) == 0 } @FLAGS : ();
+    $word = $fitting[0] if @fitting == 1;
     push(@{$word =~ /^-/ ? \@options : \@others}, $word);
-    shift(@words) if $program eq 'systemctl' ? $word =~ m'${HAS_VALUE.source}'
-      : $word =~ m'${RUNNERS_VALUE.source}|${OTHER_VALUE.source}' || $program eq 'run0' && $word eq '--user';
+    my $is_flag = grep { $_ eq $word } @FLAGS;
+    shift(@words) if $program eq 'systemctl' ? $word =~ /^(-[ptsnoHMC]|--(job-mode|host|machine))$/
+      : $word =~ m'${HAS_VALUE.source}' && !$is_flag || $program eq 'run0' && $word eq '--user';
   }
-  return (\@options, @others, @words);
+  push(@others, @words);
+  # The value of any other option of systemctl may precede its verb.
+  shift(@others) while $program eq 'systemctl' && @others && $others[0] !~ m'${STARTS.source}';
+  return (\@options, @others);
 }
 # The user of "--machine NAME@". A directory service could hang the guard, but systemd has noted who is logged in.
 sub user_behind {
@@ -54,13 +58,15 @@ sub look_at_caller {
   my ($is_runner, %has) = ($program ne 'systemctl', map { $_ => 1 } @$options);
   my $awaits_end = $program eq 'run0' || $has{'--wait'} || $is_runner && grep { m'${WAITS.source}' } @$options;
   return if $has{'--scope'} || $has{'--no-block'} && !$awaits_end;
-  return if !$is_runner && $first !~ /(start|(?<!daemon-)reload|^isolate)$/ && !($first =~ /enable$/ && $has{'--now'});
+  return if !$is_runner && (!defined $first || $first =~ /enable$/ && !$has{'--now'});
   my ($manager, $user) = ($has{'--user'} && $program ne 'run0' ? '--user' : '--system', user_of($pid) // return);
   # It only carries the call of a client with --machine.
   return if $is_runner && $first =~ m{(^|/)systemd-stdio-bridge$};
   my $is_elsewhere = grep { m'${OTHER_MACHINE.source}' } @$options;
   my $named = $is_elsewhere == 1 && $manager eq '--user' ? user_behind(@all) : undef;
   ($user, $is_elsewhere) = ($named, 0) if defined $named && (!$user || $user == $named);
+  my ($as) = join("\0", '', @all, '') =~ /\0(?:-M\0?|--machine[=\0])([^\0\@]*\@|)\.host\0/;
+  $is_elsewhere = 0 if $is_elsewhere == 1 && defined $as && ($manager eq '--system' || length($as) < 2);
   $manager = "--user=$user" if $manager eq '--user' && $user && !$>;
   # Root's guard must not end a unit for a user who could not.
   my $is_ours = $user == $> || stranger_of($manager) || !$user && !$is_runner && $manager eq '--system';

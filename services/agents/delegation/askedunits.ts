@@ -10,6 +10,7 @@ import {
   property,
   startsAtBoot,
 } from "../unitstate.ts";
+import { optionsOfRun } from "./runneroptions.ts";
 import { shellStepsIn } from "./texts.ts";
 
 const VERBS = /^(start|restart|reload-or-restart|enable|reenable)$/;
@@ -51,15 +52,6 @@ export const isOrder = (call: readonly string[]): boolean =>
   makesUnit(call) ? !optionsOfRun(call).includes("--user") : namesToStart(call).length > 0;
 
 const WAITS = /^(--(wait|pipe|pty|scope)$|-[qrdG]*[Pt])/;
-const HAS_VALUE =
-  /^(-[qrdG]*[upEMH]|--(unit|description|slice|[ug]id|nice|setenv|service-type|working-directory|[\w-]*property))$/;
-
-/** Those of a call of `systemd-run`, without those of its program. Pure. */
-function optionsOfRun([, ...words]: readonly string[]): string[] {
-  const options: string[] = [];
-  for (let i = 0; words[i]?.startsWith("-"); i += HAS_VALUE.test(words[i]!) ? 2 : 1) options.push(words[i]!);
-  return options;
-}
 
 /** Whether this call of `systemd-run` lasts as long as its program. Pure. */
 export const waitsForItsUnit = (call: readonly string[]): boolean =>
