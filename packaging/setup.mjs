@@ -66,6 +66,7 @@ const TEST_PROGRAMS = {
   svc: "daemontools",
   telnet: "telnet",
   tmux: "tmux",
+  screen: "screen",
   at: "at",
   "/usr/share/pam-configs/systemd": "libpam-systemd",
   ssh: "openssh-client",

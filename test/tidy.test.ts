@@ -87,8 +87,10 @@ const ROOMS: readonly {
   // The guard of a job under a lease uses them too.
   {
     name: "guarding",
-    files:
-      /^services\/agents\/(cgroup|perl|unguarded|.*\/(followers|leasemarks|namedcontainers|remains|unitending))\.ts$/,
+    files: new RegExp(
+      "^services/agents/(cgroup|perl|unguarded|" +
+        String.raw`.*/(followers|leasemarks|namedcontainers|remains|runneroptions|unitending))\.ts$`,
+    ),
     pure: false,
     may: [],
   },

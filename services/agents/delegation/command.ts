@@ -39,9 +39,9 @@ import { type Asked, LAUNCH_MS, refuseLaunched } from "./launchedwork.ts";
 import { launcherAskedBy, launcherCalledBy, launcherOfUnread, objectionTo } from "./launchers.ts";
 import type { LeftWork } from "./leftwork.ts";
 import { CLIENT_FOLDERS, containerNamedBy } from "./namedcontainers.ts";
+import { ownServerTest } from "./ownservers.ts";
 import { servicesOrderedBy } from "./supervised.ts";
 import { certainStepsOf, isShell, stepsOf, textsOfCommands } from "./texts.ts";
-import { ownServerTest } from "./tmuxservers.ts";
 import { type Look, lookForCall, lookForSteps, lookForUnforeseen, NEWS_MS, STARTS } from "./unitlooks.ts";
 import { isUsersOrder, namesInStep, stopUserUnits, unneededAmong } from "./userunits.ts";
 
@@ -250,7 +250,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
       asked.set(server, {
         since: earlier?.since ?? (isEarly ? watchedFrom : calledAt),
         services: [...new Set([...(earlier?.services ?? []), ...servicesOrderedBy(call, ids?.[0])])],
-        texts: [...new Set([...(earlier?.texts ?? []), text])],
+        askings: [...(earlier?.askings ?? []), { text, user: ids?.[0] }],
         isUnread: call.length === 1 || earlier?.isUnread === true,
       });
       news.abort();
@@ -287,7 +287,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
     asked.set(launcher, {
       since: watchedFrom,
       services,
-      texts: [...(asked.get(launcher)?.texts ?? []), step],
+      askings: [...(asked.get(launcher)?.askings ?? []), { text: step }],
     });
   }
   const ending = new AbortController();

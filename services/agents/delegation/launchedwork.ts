@@ -19,9 +19,9 @@ import {
 } from "./launchers.ts";
 import type { LeftWork, Work } from "./leftwork.ts";
 import { containersOfOthers } from "./owncontainers.ts";
+import { type Asking, allGoTo } from "./ownservers.ts";
 import { workOfOrder } from "./supervised.ts";
 import { isTagOf } from "./tasktags.ts";
-import { serversAskedBy } from "./tmuxservers.ts";
 
 /** How long before and after the news of a call a launcher may start its program. */
 export const LAUNCH_MS: Millis = 1000;
@@ -41,8 +41,7 @@ interface Watched {
 interface Request {
   /** From when on the launcher's new processes count, or the new guests. */
   readonly since: Millis;
-  /** Of the calls, and of the steps that stand for one. */
-  readonly texts: readonly string[];
+  readonly askings: readonly Asking[];
   /** Those that a supervisor was seen to be asked for. */
   readonly services?: readonly string[];
   /** The call may have been a stranger's, or only a query. */
@@ -66,13 +65,15 @@ async function workOf(
     launcher.isSupervisor
       ? member?.split(".")[0] === spec.name.split(".")[0]
       : isTagOf(runtimeDirectory, spec.name, member);
-  const servers = all.filter(({ program }) => launcher.server?.test(program));
-  // A member with a tmux server of its own may ask another one too.
-  const isOwnAsked =
-    launcher.name === "tmux"
-      ? serversAskedBy(request.texts, servers).every(({ member }) => isOwn(member))
-      : !BRIEF_CLIENTS.includes(launcher.name) && servers.some(({ member }) => isOwn(member));
-  if (isOwnAsked && servers.length > 0) return [];
+  const own = all.flatMap(({ pid, member, program }) =>
+    isOwn(member) && launcher.server?.test(program) ? pid : [],
+  );
+  // A member with a server of its own may ask another one too.
+  if (
+    own.length > 0 &&
+    (allGoTo(launcher.name, own, request.askings) ?? !BRIEF_CLIENTS.includes(launcher.name))
+  )
+    return [];
   // The server may be that of another member, which does not stop with this one.
   const begun = begunSince(all, request.since);
   // An order to a user's systemd makes no process in a service that runs already.
@@ -83,7 +84,8 @@ async function workOf(
   if (work.length > 0) await wait(LAUNCH_MS);
   const lasting = work.filter(stillRuns);
   const clients = all.filter(
-    ({ member, program }) => member === spec.name && program.replace(": client", "") === launcher.name,
+    ({ pid, member, program }) =>
+      member === spec.name && program.split(":")[0] === launcher.name && !own.includes(pid),
   );
   if (lasting.length === 0)
     return clients.length > 0 && rounds > 0 ? workOf(launcher, watched, request, rounds - 1) : [];

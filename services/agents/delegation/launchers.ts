@@ -11,7 +11,7 @@ import { launchersOrderedBy } from "../checks/questions.ts";
 import { cgroupOf, type Process, processOf } from "../resources/strays.ts";
 import { hasSystemd } from "../systemctl.ts";
 import { memberOf } from "../tags.ts";
-import { usersOfTmux } from "./tmuxservers.ts";
+import { usersOfTmux } from "./ownservers.ts";
 
 export interface Launcher {
   readonly name: string;
@@ -69,6 +69,10 @@ const TMUX: Launcher = {
   hasMade: (cgroup) => cgroup.includes("/tmux-spawn-"),
   instead: `tmux -L NAME with a name of its own, or ${ITSELF},`,
 };
+/** Any command of screen may start a program, except those that are known to ask or to end one. */
+const OF_SCREEN =
+  String.raw`((?=.*\s(screen|stuff|exec|eval|source|at)\s)|` +
+  String.raw`(?!.*\s(quit|kill|info|windows|version|detach|select|hardcopy)(\s|$)))`;
 /** Each client with the program of its server. */
 const SUPERVISORS = {
   supervisorctl: /^supervisord$/,
@@ -130,7 +134,7 @@ export const LAUNCHERS: readonly Launcher[] = [
   TMUX,
   {
     name: "screen",
-    request: /(^|[\s/])screen\s.*-X\s+(screen|stuff|exec|eval)\s/s,
+    request: new RegExp(String.raw`(^|[\s/])screen(?=\s(.*\s)?-[a-zA-Z]*X)${OF_SCREEN}`, "s"),
     server: /^screen$/i,
     instead: `screen -DmS NAME PROGRAM, or ${ITSELF},`,
   },

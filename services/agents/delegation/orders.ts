@@ -32,12 +32,14 @@ const isAsPackaged = ({ isSites, dropIns = [] }: UnitState): boolean =>
   !isSites && dropIns.every((path) => /^(\/usr)?\/lib\/|leasehold[^/]*$/.test(path));
 
 const BY_LINK = ["WantedBy", "RequiredBy", "UpheldBy"];
-const BY_TEXT = ["BoundBy", "TriggeredBy", "OnSuccessOf"];
+const BY_EVENT = ["TriggeredBy", "OnSuccessOf"];
+const BY_TEXT = ["BoundBy", ...BY_EVENT];
 
 /** systemd also lists a link that the member has made, even after the node has taken it away. */
 async function startsAtEachBoot(
   name: string,
   links: readonly Link[],
+  since: Millis,
   below: readonly string[] = [],
 ): Promise<boolean> {
   const text = await systemctl([
@@ -59,7 +61,11 @@ async function startsAtEachBoot(
   }
   for (const owner of listProperty(text, ...BY_LINK, ...BY_TEXT).filter((each) => !below.includes(each))) {
     if (!listProperty(text, ...BY_TEXT).includes(owner) && !(await lastsFor(owner))) continue;
-    if (isOfBoot(owner) || (await startsAtEachBoot(owner, links, [...below, unit]))) return true;
+    if (isOfBoot(owner)) return true;
+    // A unit that the boot skips still pulls others in, but sets none off.
+    const states = listProperty(text, ...BY_EVENT).includes(owner) ? await plainStates([owner]) : [];
+    const [isSkipped] = await Promise.all([...states].map(([, state]) => maySkipBoot(owner, state, since)));
+    if (!isSkipped && (await startsAtEachBoot(owner, links, since, [...below, unit]))) return true;
   }
   return false;
 }
@@ -97,7 +103,8 @@ async function orderedAmong(names: readonly string[], { own, since }: Caller): P
     const [unit = name] = state.names;
     const startsNothing = !state.loaded && state.active === "inactive";
     if (startsNothing || isFree(unit, state, own)) continue;
-    if (!(await startsAtEachBoot(unit, links)) || (await maySkipBoot(unit, state, since))) ordered.push(unit);
+    if (!(await startsAtEachBoot(unit, links, since)) || (await maySkipBoot(unit, state, since)))
+      ordered.push(unit);
   }
   return ordered;
 }
@@ -144,7 +151,11 @@ async function hasLaunched(
   { words, ids, begunAt }: Request,
   member: Member,
 ): Promise<boolean> {
-  const request = { since: begunAt, services: servicesOrderedBy(words, ids[0]), texts: [words.join(" ")] };
+  const request = {
+    since: begunAt,
+    services: servicesOrderedBy(words, ids[0]),
+    askings: [{ text: words.join(" "), user: ids[0] }],
+  };
   // The member's own stop may end that work, and the refusal holds the group for the rest.
   const watched = { ...member, spec: member, leftWork: { record() {} } };
   return (await refuseLaunched(new Map([[launcher, request]]), watched)) !== null || launcher.name === "run0";

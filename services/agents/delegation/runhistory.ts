@@ -56,7 +56,7 @@ export async function maySkipBoot(unit: string, state: UnitState, time: Millis):
   );
 }
 
-/** The services of that kind which those units pull in, and which have begun since that time. */
+/** The units of that kind which those pull in, and which have begun since that time or are about to. */
 export async function skippedBelow(
   units: readonly string[],
   time: Millis,
@@ -67,9 +67,12 @@ export async function skippedBelow(
     systemctl(["list-dependencies", "--all", "--plain", "--", ...units]),
     wait(JOBS_MS),
   ]);
-  const below = [...new Set(tree.match(/\S+\.service$/gm))].filter((unit) => !ranBefore(unit, time));
+  const named = new Set(tree.match(/\S+\.(service|target|timer|path|socket)$/gm));
+  const below = [...named].filter((unit) => !ranBefore(unit, time));
   const skipped: string[] = [];
-  for (const [unit, state] of below.length === 0 ? [] : await plainStates(below))
-    if (runs(state) && !isFree(unit, state) && (await maySkipBoot(unit, state, time))) skipped.push(unit);
+  for (const [unit, state] of below.length === 0 ? [] : await plainStates(below)) {
+    const hasBegun = runs(state) || state.busy || state.startedAt >= time;
+    if (hasBegun && !isFree(unit, state) && (await maySkipBoot(unit, state, time))) skipped.push(unit);
+  }
   return skipped;
 }

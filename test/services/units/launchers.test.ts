@@ -229,6 +229,8 @@ test("G14: root's tmux server is no reason to refuse a part of another user", as
   const driver = newDriver();
   await driver.ask("reserve", { unit: "game.service" });
   assert.equal((await driver.ask("start", { unit: "game.service" })).value, null);
+  await machine.run(["sh", "-c", "tmux new-window -d sleep 999; sleep 3"]);
+  assert.deepEqual(driver.exits, [], "nor is a window that root opens meanwhile");
 });
 
 test("G14: a command does not stop while a supervisor has its work", async () => {

@@ -357,6 +357,35 @@ test("G14: an enabled unit that the boot skips by a condition is no unit of the 
   assert.equal((await driver.ask("start", LISTED)).value, null, "it ran before");
 });
 
+test("G14: so is a pulled-in target with a condition, and a service that still waits for its turn", async (t) => {
+  const write = (name: string, text: string) => machine.write(`/etc/systemd/system/${name}`, text);
+  const [gate, boot] = ["[Unit]\nConditionPathExists=/run/on\n", "[Install]\nWantedBy=default.target\n"];
+  await write("gate.target", gate);
+  await write("waits.service", `${gate}After=above.service\n[Service]\nExecStart=sleep 1000\n`);
+  t.after(() => machine.tryRun(["systemctl", "disable", "--now", "above", "gate.target", "waits"]));
+  const driver = newDriver();
+  for (const below of ["gate.target", "waits.service"]) {
+    await write(
+      "above.service",
+      `[Unit]\nWants=${below}\n[Service]\nType=oneshot\nExecStart=sleep 1000\n${boot}`,
+    );
+    await machine.run(["sh", "-c", "systemctl stop above; systemctl enable above; sleep 0.1"]);
+    const answer = await driver.ask("start", await withoutWord(thrice("systemctl start --no-block above")));
+    assert.match(String(answer.value), new RegExp(`start ${below}`));
+    assert.equal((await driver.ask("stop")).value, null);
+  }
+});
+
+test("G14: so is a unit whose timer the boot skips", async (t) => {
+  await machine.write(
+    "/etc/systemd/system/demo.timer",
+    "[Unit]\nConditionPathExists=/run/on\n[Timer]\nOnActiveSec=1d\n[Install]\nWantedBy=timers.target\n",
+  );
+  await machine.run(["sh", "-c", "systemctl enable --now demo.timer; sleep 0.1"]);
+  t.after(() => machine.run(["systemctl", "disable", "demo.timer"]));
+  assert.match(String((await newDriver().ask("start", await withoutWord(CALLS))).value), ORDERS_DEMO);
+});
+
 test("G14: so is a package's unit with a trigger, unless its start was queued before the member's", async (t) => {
   const write = (name: string, text: string) => machine.write(`/usr/lib/systemd/system/${name}`, text);
   await write("gated.timer", "[Timer]\nOnActiveSec=1d\n");
@@ -399,6 +428,18 @@ test("G14: work in another's tmux is an order, and in the member's own it is non
   await machine.run(["systemd-run", "sh", "-c", opening]);
   const answer = await driver.ask("start", await withoutWord(inServer("own")));
   assert.equal(answer.value, null, "while a stranger opens windows");
+});
+
+test("G14: the same holds for screen, however its command is written", async (t) => {
+  if ((await machine.tryRun(["sh", "-c", "command -v screen"])).status !== 0) return t.skip("no screen");
+  await machine.run(["sh", "-c", "systemd-run screen -DmS ops sleep 3488; sleep 1"]);
+  t.after(() => machine.tryRun(["screen", "-S", "ops", "-X", "quit"]));
+  const besideItsOwn = (name: string): string =>
+    `screen -dmS own sleep 3487; ${thrice(`screen -XS ${name} screen sleep 3487`)}`;
+  const driver = newDriver();
+  assert.match(String((await driver.ask("start", await withoutWord(besideItsOwn("ops")))).value), /"screen"/);
+  assert.equal((await driver.ask("stop")).value, null);
+  assert.equal((await driver.ask("start", await withoutWord(besideItsOwn("own")))).value, null);
 });
 
 test("X3: a start by hand that was interrupted before the unit became a member does not fail its start", async () => {
