@@ -175,16 +175,17 @@ export const launcherAskedBy = (text: string): Launcher | undefined =>
     ? undefined
     : LAUNCHERS.find(({ name, request }) => request.test(text) || (name === "sv" && addsService(text)));
 
-/** For a call that the watcher has seen. Options and hooks of tmux run programs too, so only its questions are free. */
+/** For a call that the watcher has seen. A server has many ways to start a program, so only its questions are free. */
 export function launcherCalledBy(words: readonly string[]): Launcher | undefined {
+  const client = basename(words[0] ?? "");
+  // A brief client that could not be read has no arguments.
+  if (BRIEF_CLIENTS.includes(client) && words.length === 1) return undefined;
   const commands = words
     .slice(1)
     .join(" ")
     .split(/;(?: |$)/);
-  const isOfTmux =
-    basename(words[0] ?? "") === "tmux" &&
-    launchersOrderedBy(commands.map((each) => `tmux ${each}`)).length > 0;
-  return isOfTmux ? TMUX : launcherAskedBy(words.join(" "));
+  const isOrder = launchersOrderedBy(commands.map((each) => `${client} ${each}`)).includes(client);
+  return isOrder ? LAUNCHERS.find(({ name }) => name === client) : launcherAskedBy(words.join(" "));
 }
 
 /** The launcher of a call whose words the watcher could not read. */

@@ -83,6 +83,8 @@ export interface Caller {
   readonly own: readonly string[];
   /** When its start began, by systemd's clock. */
   readonly since: Millis;
+  /** `--force` has allowed it `at`. Otherwise a job is set aside, but atd may be quicker. */
+  readonly mayQueue?: boolean | undefined;
 }
 
 const isFree = (unit: string, state: UnitState, own: Caller["own"]): boolean =>
@@ -137,10 +139,10 @@ export interface Order {
   readonly units: readonly string[];
 }
 
-/** A user's systemd is judged by the call alone, and a job of `at` is set aside. */
+/** A user's systemd is judged by the call alone. */
 export function launcherOrderedBy(words: readonly string[]): Launcher | undefined {
   const launcher = launcherCalledBy(words);
-  return launcher === undefined || launcher.name in OF_USERS || launcher.name === "at" ? undefined : launcher;
+  return launcher === undefined || launcher.name in OF_USERS ? undefined : launcher;
 }
 
 type Member = Pick<Requester, "name" | "runtimeDirectory" | "warn">;
@@ -180,5 +182,6 @@ export async function orderIn(call: Request, caller: Caller, member: Member): Pr
   if (isUsersOrder(words)) return handedTo("systemctl --user");
   if (makesLastingUnit(words)) return handedTo("systemd-run");
   const launcher = launcherOrderedBy(words);
+  if (launcher?.name === "at" && caller.mayQueue) return null;
   return launcher && (await hasLaunched(launcher, call, member)) ? handedTo(launcher.name) : null;
 }

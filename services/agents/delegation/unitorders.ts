@@ -26,6 +26,7 @@ const RETRY_MS: Millis = 1000;
 
 interface Member extends Pick<Requester, "name" | "cgroup" | "runtimeDirectory" | "tag" | "warn"> {
   readonly startTimeout: Millis;
+  readonly mayQueue?: boolean;
 }
 
 export interface Starter extends Member {
@@ -77,7 +78,7 @@ async function endOrdered(member: Member, order: Order, requests: OpenRequests):
 
 /** The first order. Throws if systemd does not answer. */
 async function orderAmong(member: Member, requests: OpenRequests): Promise<Order | null> {
-  const caller = { own: [], since: sinceOf(requests) };
+  const caller = { own: [], since: sinceOf(requests), mayQueue: member.mayQueue };
   const orders = await Promise.all(requests.calls.map((call) => orderIn(call, caller, member)));
   const found = orders.flatMap((order) => order ?? []);
   return found[0] === undefined ? null : { why: found[0].why, units: found.flatMap(({ units }) => units) };

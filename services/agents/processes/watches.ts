@@ -110,14 +110,14 @@ export class ServiceWatches {
   }
 
   orders(
-    { name, startTimeout }: UnitSpec,
+    { name, startTimeout, mayNotQueue }: UnitSpec,
     service: RunningService,
     judge: Pick<Starter, "mayOrder" | "refuse">,
   ): OrderWatch {
     const warn = (text: string): void => this.#options.onTrouble(name, text);
     const [{ runtimeDirectory }, [cgroup]] = [this.#options, this.#places.cgroups(name)];
     const member = { name, runtimeDirectory, cgroup, tag: tagOf(runtimeDirectory, name), startTimeout };
-    return new OrderWatch({ ...member, ...judge, over: service.ending.signal, warn });
+    return new OrderWatch({ ...member, ...judge, mayQueue: !mayNotQueue, over: service.ending.signal, warn });
   }
 
   /** Throws if the text queues a job. No other node has read a script on the group's disk, or a fresh edit (G8). */

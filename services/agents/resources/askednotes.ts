@@ -66,7 +66,11 @@ async function judge(deps: NoteDeps, name: string, call: Request, isOfMonitor: b
   const since = monotonicNow() - bootNow() + linkedAt;
   const warn = (text: string): void => deps.onTrouble(name, text);
   const member = { name, runtimeDirectory: deps.runtimeDirectory, warn };
-  const order = await orderIn(call, { own: packageUnitsOf(spec), since }, member);
+  const order = await orderIn(
+    call,
+    { own: packageUnitsOf(spec), since, mayQueue: !spec.mayNotQueue },
+    member,
+  );
   if (order === null) return;
   amend(deps.records, name, (record) => ({
     refusal: record.refusal ?? order.why,

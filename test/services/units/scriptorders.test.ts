@@ -442,6 +442,15 @@ test("G14: the same holds for screen, however its command is written", async (t)
   assert.equal((await driver.ask("start", await withoutWord(besideItsOwn("own")))).value, null);
 });
 
+test("G14: so it does for a job that atd begins before the node can set it aside", async () => {
+  await machine.run(["systemctl", "start", "atd"]);
+  // The pause lets the watcher see the call.
+  const { spec } = await withoutWord(`pkill -STOP -x node; { sleep 0.5; echo sleep 3485; } | $(echo a)t now
+    until pgrep -fx 'sleep 3485'; do sleep 0.1; done; pkill -CONT -x node`);
+  const answer = await newDriver().ask("start", { spec: { ...spec, mayNotQueue: true } });
+  assert.match(String(answer.value), /it calls "at"/);
+});
+
 test("X3: a start by hand that was interrupted before the unit became a member does not fail its start", async () => {
   await install("sh -c 'until [ -e /run/on ]; do sleep 0.1; done'", "[Service]\nExecStopPost=perl -e0\n");
   await machine.run([
