@@ -513,3 +513,15 @@ test("X6: no member starts while a mount of its group has gone", async () => {
   await assert.rejects(start(next), /lost.data has failed/);
   await stop(member);
 });
+
+test("X11: a disk or image in a spelling that no node reserves is not mounted", async () => {
+  const device = await newDisk("spelt");
+  const image = `${folder}/spelt.img`;
+  for (const [source, plain] of [
+    [`fuse2fs#${device}`, `${device}, type: fuse.fuse2fs`],
+    [image.slice(1), image],
+  ] as const) {
+    const member = memberOn("spelt.data", source);
+    await assert.rejects(start(member), new RegExp(`is one here; write filesystem: ${plain}$`));
+  }
+});

@@ -102,6 +102,16 @@ async function placeOf(resource: Resource, operation: Operation): Promise<Place>
   return { at, isDisk, disk, image, former };
 }
 
+/** No node reserves or probes a source that reads as a share or a bare name, and mount takes more spellings (X11). */
+async function requireNoDisk(source: string, { run }: Operation): Promise<void> {
+  const [, helper, rest = ""] = /^(?:([\w.-]+)#)?\/*(.*)/s.exec(source)!;
+  const plain = /^[A-Z]+=/.test(rest) ? rest : `/${rest}`;
+  const { disk, image } = await findSource(plain, run);
+  if ((disk ?? image) === null) return;
+  const type = helper === undefined ? "" : `, type: fuse.${helper}`;
+  throw new Error(`${source} does not read as a disk, and is one here; write filesystem: ${plain}${type}`);
+}
+
 async function start(resource: Resource, operation: StartOperation): Promise<void> {
   const { subject, parameters } = resource;
   forgetMount(operation);
@@ -120,8 +130,7 @@ async function start(resource: Resource, operation: StartOperation): Promise<voi
   else {
     if (disk === null && place.isDisk)
       throw new Error(`this machine has no block device ${subject}; check the path to the disk`);
-    if ((disk ?? place.image) !== null && !isBind(resource) && mountedNameOf(resource) === "")
-      throw new Error(`${subject} reads as a share of SMB, and is a disk here; begin it with one slash`);
+    if (!isBind(resource) && mountedNameOf(resource) === "") await requireNoDisk(subject, operation);
     if (disk !== null && BY_LOOP.test(parameters.options ?? ""))
       throw new Error(
         `${subject} is a block device; name its partition instead of the options loop, offset or sizelimit`,
