@@ -194,26 +194,16 @@ const passingOn = ({ plannedSuccessor }: LeaseView): string =>
 const whyGivenUp = ({ why, cause }: NonNullable<LocalGroup["gaveUp"]>, revision: number): string =>
   cause === "wrong-everywhere" ? `${why} ${inRevision(revision)}` : why;
 
-/** A revision may have corrected a refused member while its stop failed, or allowed it under maintenance (G14). */
-function causeNow(
-  cause: Cause,
-  { name, spec }: LocalGroup,
-  { groups }: LedgerView,
-  { of }: LeaseView,
-): Cause {
-  if (cause !== "unguarded" || spec === null) return cause;
+/** A revision may have allowed a refused member its orders while it still ran (G14). */
+function causeNow(cause: Cause, { of }: LeaseView): Cause {
   const isLifted = of.report?.cause === "refused" && !of.refusedOn?.some((node) => node === of.holder?.node);
-  return sameShape(spec, groups.get(name) ?? spec) && !isLifted ? cause : "wrong-here";
+  return cause === "unguarded" && isLifted ? "wrong-here" : cause;
 }
 
 const givenUp = ({ view }: ServingBasis, local: LocalGroup, lease: LeaseView): Leaving | null =>
   local.gaveUp === null || local.token !== lease.token
     ? null
-    : because(
-        whyGivenUp(local.gaveUp, view.revision),
-        true,
-        causeNow(local.gaveUp.cause, local, view, lease),
-      );
+    : because(whyGivenUp(local.gaveUp, view.revision), true, causeNow(local.gaveUp.cause, lease));
 
 function shouldLeave(
   basis: ServingBasis,

@@ -3,7 +3,7 @@
 import type { NodeId } from "../core/types.ts";
 import { activeFault, forgetActive } from "./activemembers.ts";
 import { allowedTo, ORDERS } from "./allowances.ts";
-import { CAUSES_FROM, keepsRefused } from "./causes.ts";
+import { CAUSES_FROM } from "./causes.ts";
 import { mountsDisk, movedDisk, withDroppedDisks } from "./disks.ts";
 import { documentFault, factsOf } from "./document.ts";
 import { noteLoss } from "./exposure.ts";
@@ -13,7 +13,6 @@ import { carriedInto } from "./outlets.ts";
 import { acceptsProof, currentSession, groupSpecOf } from "./query.ts";
 import { putLease } from "./records.ts";
 import { type CommandOf, type EntryPosition, refuse } from "./refuse.ts";
-import { shapeOf } from "./resources.ts";
 import { shotFault, withBystanders } from "./shots.ts";
 import { sameAddressKey } from "./subnet.ts";
 import { forgetMounts } from "./ties.ts";
@@ -123,9 +122,11 @@ function reconcile(
       events.push({ type: "move-ended", group: lease.group, requestId: lease.move.requestId, reason });
       kept = { ...kept, move: null };
     }
-    // Under maintenance, the refused member runs on whatever the revision changes.
-    const wordOf = keepsRefused(lease.report) ? allowedOrdersOf : servicesOf;
-    if (lease.refusedOn !== undefined && wordOf(groupSpecOf(before, lease.group)) !== wordOf(spec))
+    // No other change says anything about the work that a refused member has left (G14).
+    if (
+      lease.refusedOn !== undefined &&
+      allowedOrdersOf(spec) > allowedOrdersOf(groupSpecOf(before, lease.group))
+    )
       kept = { ...kept, refusedOn: [] };
     const unproven = nowUnproven(ledger, lease, spec, nodes);
     if (unproven !== null) {
@@ -166,19 +167,8 @@ function reconcile(
   return events;
 }
 
-/** What a refusal rests on: the group's services, whether it relies on their guards, and what they may order (G14). */
-function servicesOf(spec: GroupSpec | null): string {
-  const services = spec?.members.flatMap((member) => {
-    if (member.type === "address") return [];
-    if (member.type === "resource") return shapeOf(member);
-    if (member.type === "unit") return member.unit;
-    return JSON.stringify([member.command, Object.entries(member.environment).sort()]);
-  });
-  return JSON.stringify([services, spec?.accepts.includes("guard"), allowedOrdersOf(spec)]);
-}
-
-const allowedOrdersOf = (spec: GroupSpec | null): number | undefined =>
-  spec?.members.filter(({ name }) => allowedTo(spec, name).includes(ORDERS)).length;
+const allowedOrdersOf = (spec: GroupSpec | null): number =>
+  spec?.members.filter(({ name }) => allowedTo(spec, name).includes(ORDERS)).length ?? 0;
 
 /** The last holder of a vacant group whose proof no longer counts. Only an orphan can get a better one (N10). */
 function nowUnproven(ledger: Ledger, { state, stopped }: Lease, spec: GroupSpec, nodes: ReadonlySet<NodeId>) {

@@ -5,7 +5,13 @@ import { activeFault } from "../../consensus/ledger/activemembers.ts";
 import { allowedTo, GUESTS, ORDERS } from "../../consensus/ledger/allowances.ts";
 import { weakenedBy } from "../../consensus/ledger/outlets.ts";
 import { groupSpecOf } from "../../consensus/ledger/query.ts";
-import type { ClusterDocument, Ledger } from "../../consensus/ledger/types.ts";
+import type {
+  ClusterDocument,
+  GroupName,
+  GroupSpec,
+  Ledger,
+  MemberSpec,
+} from "../../consensus/ledger/types.ts";
 import type { PeerCalls } from "../../consensus/transport/calls.ts";
 import {
   describePausable,
@@ -14,7 +20,9 @@ import {
   UNLESS_NEVER_PAUSED,
 } from "../../fencing/devices/pauses.ts";
 import { describeSuppliesApart, withSuppliesApart } from "../../fencing/devices/supplies.ts";
+import { whyHeldByRefusal } from "../../services/placement/verdicts.ts";
 import { allowedBefore } from "../outliving/unleased.ts";
+import { list } from "./names.ts";
 import type { AskUnits } from "./peerunits.ts";
 import { unprobedMembers } from "./unprobed.ts";
 
@@ -38,6 +46,33 @@ export function exchangeMachineKinds(calls: PeerCalls, self: NodeId): IsPhysical
       : (await calls.ask(node, IS_PHYSICAL, null).catch(() => false)) === true;
 }
 
+const programOf = (member: MemberSpec): string[] => {
+  if (member.type === "address") return [];
+  return [
+    member.type === "unit"
+      ? member.unit
+      : member.type === "command"
+        ? member.command.join(" ")
+        : member.subject,
+  ];
+};
+
+/** A refusal holds only its own group, so `next` would get round it without that group or with its services (G14). */
+function refusalsEvadedBy(ledger: Ledger, { groups }: ClusterDocument): string[] {
+  return [...ledger.leases.values()].flatMap((lease) => {
+    const { group, refusedOn = [], state, holder } = lease;
+    const isStopping = state !== "vacant" && holder !== null && refusedOn.includes(holder.node);
+    if (!isStopping && whyHeldByRefusal(lease) === null) return [];
+    const programsOf = (name: GroupName) => groupSpecOf(ledger, name)?.members.flatMap(programOf) ?? [];
+    const takesOver = ({ name, members }: GroupSpec): boolean =>
+      members
+        .flatMap(programOf)
+        .some((each) => programsOf(group).includes(each) && !programsOf(name).includes(each));
+    if (groups.some(({ name }) => name === group) && !groups.some(takesOver)) return [];
+    return `${list(refusedOn)} has refused a member of ${group}, and another group would not wait for its work to end`;
+  });
+}
+
 export async function forcibleIn(
   ledger: Ledger,
   next: ClusterDocument,
@@ -54,6 +89,7 @@ export async function forcibleIn(
       `after its "off". If a test had failed before, it cannot be fenced until the next. ` +
       `Repeat leasehold fence test ${node} --really after this change`,
   );
+  const evaded = refusalsEvadedBy(ledger, next);
   const apart = withSuppliesApart(next, ledger.document).map(describeSuppliesApart);
   const pausable = pausableIn(next, ledger.document);
   const physical = await Promise.all(pausable.map(isPhysical));
@@ -64,9 +100,10 @@ export async function forcibleIn(
       ...unprobed.map((text) => `${text}, and add --force`),
       ...weakened.map((text) => `${text}, which needs --force`),
       ...apart.map((text) => `${text}. If each alone cuts all its power, add --force`),
+      ...evaded.map((text) => `${text}. Make sure that none of it is left there, and add --force`),
       ...(pause ? [`${pause}. ${UNLESS_NEVER_PAUSED}`] : []),
     ],
-    warnings: [...unprobed, ...weakened, ...apart, ...(pause ? [pause] : [])],
+    warnings: [...unprobed, ...weakened, ...apart, ...evaded, ...(pause ? [pause] : [])],
   };
 }
 

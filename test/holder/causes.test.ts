@@ -147,7 +147,7 @@ test("G14: a refusal that overtakes the end of the start gives the group up too"
   assert.deepEqual([starts, stopped?.kind === "released" && stopped.cause], [1, "unguarded"]);
 });
 
-test("G14: a refusal does not stand if the member has changed before the release", () => {
+test("G14: a refusal stands although the member has changed before the release", () => {
   const world = serving(4, withServer());
   world.ending = ({ type }) => ({ ok: !/^(stop|kill)-service/.test(type), detail: "" });
   world.feed({ type: "service-exited", group, member: "server", why: "", cause: "unguarded" });
@@ -155,7 +155,7 @@ test("G14: a refusal does not stand if the member has changed before the release
   world.configure(withServer({ command: ["corrected"] }));
   world.ending = () => ({ ok: true, detail: "" });
   world.pass(10 * TTL);
-  assert.deepEqual([world.lease().failures.has(SELF), world.lease().refusedOn], [true, undefined]);
+  assert.deepEqual([world.lease().failures.has(SELF), world.lease().refusedOn], [true, [SELF]]);
 });
 
 test("G14: a refusal that is found only during the stop for a move hands the group on to nobody", () => {

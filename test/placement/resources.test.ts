@@ -11,6 +11,7 @@ import {
   type SessionId,
   sessionKey,
 } from "../../consensus/ledger/types.ts";
+import { forcibleIn } from "../../daemon/operations/forcible.ts";
 import type { Proposer } from "../../daemon/operations/proposal.ts";
 import { move } from "../../daemon/operations/requests.ts";
 import { turnOf } from "../../daemon/restart/turn.ts";
@@ -478,8 +479,13 @@ test("G14: a refusal holds the group until an operator forgives it or its member
   world.done({ type: "forgive", group: web, node: world.lease().refusedOn![0]! });
   assert.equal(stateAfterDays(), "held");
   refuse();
-  apply("old");
-  assert.equal(stateAfterDays(), "vacant");
   apply("new");
-  assert.equal(stateAfterDays(), "held");
+  assert.equal(stateAfterDays(), "vacant", "a correction says nothing of the work that is left");
+  const document = running("new");
+  const renamed = { ...document.groups[0]!, name: groupName("other") };
+  const refusalOf = async (groups: readonly GroupSpec[]) =>
+    (await forcibleIn(world.ledger, { ...document, groups }, async () => new Map())).refusals.join();
+  assert.equal(await refusalOf(document.groups), "");
+  for (const groups of [[renamed], [], [...document.groups, renamed]])
+    assert.match(await refusalOf(groups), /has refused a member of web.*add --force/);
 });

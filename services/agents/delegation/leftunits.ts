@@ -7,7 +7,7 @@ import { isShuttingDown, systemctl } from "../systemctl.ts";
 import { OF_TASK, scopesOf } from "../tags.ts";
 import { plainStates, type UnitState, unitStates } from "../unit.ts";
 import { listProperty } from "../unitstate.ts";
-import { connectionsOf, isMachinesOwn, STOP_ROUNDS, unitRuns } from "./begununits.ts";
+import { connectionsOf, isMachinesOwn, isTrigger, STOP_ROUNDS, unitRuns } from "./begununits.ts";
 import { endLeftBy } from "./tasktags.ts";
 import { nameOfUserUnit, stopUserUnits, unneededAmong, userUnitNamed } from "./userunits.ts";
 
@@ -98,7 +98,10 @@ async function stopSystemUnits(
   let left = [...states].flatMap(([unit, state]) =>
     isAtWork(unit, state) && (refused.includes(unit) || !isMachinesOwn(unit, state)) ? unit : [],
   );
-  const users = new Map(await Promise.all(left.map(async (unit) => [unit, await usersOf(unit)] as const)));
+  // A trigger is no use of a run that a refused member has begun.
+  const usesOf = async (unit: string): Promise<string[]> =>
+    (await usersOf(unit)).filter((each) => !(refused.includes(unit) && isTrigger(each)));
+  const users = new Map(await Promise.all(left.map(async (unit) => [unit, await usesOf(unit)] as const)));
   // What a spared unit needs is spared too.
   for (const _ of users)
     left = left.filter((unit, _, all) => users.get(unit)!.every((each) => all.includes(each)));

@@ -4,6 +4,7 @@ import type { Millis } from "../../../consensus/core/types.ts";
 import { hasSystemd, systemctl } from "../systemctl.ts";
 import { monotonicNow, plainStates, runs, type UnitState } from "../unit.ts";
 import { beginningOf, unitRuns } from "./begununits.ts";
+import { ask } from "./engines.ts";
 
 /** By systemd's clock. */
 const runningSince = new Map<string, Millis>();
@@ -19,6 +20,29 @@ export function noteRuns(): void {
 /** Also if it has been restarted since. */
 export const ranBefore = (unit: string, time: Millis): boolean => (runningSince.get(unit) ?? time) < time;
 
+/** No program changes what these ask about. */
+const FIXED =
+  "ACPower|Architecture|Capability|ControlGroup|CPU|Firmware|FirstBoot|Kernel|Memory|Security|Virt";
+const CONDITION = new RegExp(
+  String.raw`^\s*((Condition|Assert)(?!${FIXED})\w+|ExecCondition)\s*=[ \t]*\S`,
+  "m",
+);
+
+/** Whether systemd would skip the unit now. Its `ExecCondition=` is not run. */
+async function wouldSkip(unit: string): Promise<boolean> {
+  const text = await systemctl(["cat", "--", unit]).catch(() => "");
+  if (!CONDITION.test(text)) return false;
+  const lines = text.match(/^[ \t]*(Condition|Assert)\w+\s*=.*/gm) ?? [];
+  const conditions = lines.map((line) => line.trim().replace(/\s*=\s*/, "="));
+  return (
+    conditions.length > 0 &&
+    ask("systemd-analyze", ["condition", ...conditions]).then(
+      () => false,
+      () => true,
+    )
+  );
+}
+
 /** The latest looks at systemd's queue. */
 let queues: readonly { readonly at: Millis; readonly units: readonly string[] }[] = [];
 const QUEUES_MAX = 100;
@@ -27,7 +51,9 @@ const QUEUE_MS: Millis = 5000;
 /** Await it just before a member starts, because the boot may be about to start what the member asks for. */
 export async function noteJobs(): Promise<void> {
   const text = hasSystemd() ? await systemctl(["list-jobs", "--no-legend", "--full"]).catch(() => "") : "";
-  const units = [...text.matchAll(/^\s*\d+\s+(\S+)\s+(?:re)?start\s/gm)].map(([, unit = ""]) => unit);
+  const queued = [...text.matchAll(/^\s*\d+\s+(\S+)\s+(?:re)?start\s/gm)].map(([, unit = ""]) => unit);
+  const skips = await Promise.all(queued.map(wouldSkip));
+  const units = queued.filter((_, i) => !skips[i]);
   queues = [...queues, { at: monotonicNow(), units }].slice(-QUEUES_MAX);
 }
 
@@ -35,13 +61,6 @@ export async function noteJobs(): Promise<void> {
 const wasQueued = (unit: string, time: Millis): boolean =>
   queues.findLast(({ at }) => at <= time + 2 && at > time - QUEUE_MS)?.units.includes(unit) === true;
 
-/** No program changes what these ask about. */
-const FIXED =
-  "ACPower|Architecture|Capability|ControlGroup|CPU|Firmware|FirstBoot|Kernel|Memory|Security|Virt";
-const CONDITION = new RegExp(
-  String.raw`^\s*((Condition|Assert)(?!${FIXED})\w+|ExecCondition)\s*=[ \t]*\S`,
-  "m",
-);
 /** A call may be judged before systemd has run its jobs. */
 const JOBS_MS: Millis = 1000;
 

@@ -57,7 +57,7 @@ test("G14: nor is a unit whose timer the boot skips", async (t) => {
   assert.match(String((await newDriver().ask("start", await withoutWord(CALLS))).value), ORDERS_DEMO);
 });
 
-test("G14: nor is a package's unit with a trigger, unless its start was queued before the member's", async (t) => {
+test("G14: nor is a package's unit with a trigger, unless it was about to start anyway", async (t) => {
   const write = (name: string, text: string) => machine.write(`/usr/lib/systemd/system/${name}`, text);
   await write("gated.timer", "[Timer]\nOnActiveSec=1d\n");
   await write("slow.service", "[Service]\nType=oneshot\nExecStart=sleep 1000\n");
@@ -68,13 +68,16 @@ test("G14: nor is a package's unit with a trigger, unless its start was queued b
   );
   await machine.run(["sh", "-c", "systemctl enable gated; systemctl start gated.timer"]);
   t.after(() => machine.tryRun(["systemctl", "disable", "--now", "gated.timer", "gated", "slow"]));
-  const calls = `${thrice("systemctl start --no-block gated")}; systemctl stop slow`;
+  const calls = `rm -f /run/off; ${thrice("systemctl start --no-block gated")}; systemctl stop slow`;
   await machine.write("/run/hides", `system q(${calls})`);
   await install("perl /run/hides");
   for (const order of [await withoutWord(calls), LISTED]) {
     const driver = newDriver();
+    if (order === LISTED)
+      await machine.run(["sh", "-c", ": >/run/off; systemctl start --no-block slow gated"]);
     assert.match(String((await driver.ask("start", order)).value), /start gated\.service/);
     assert.equal((await driver.ask("stop")).value, null);
+    assert.equal((await machine.tryRun(["systemctl", "is-active", "gated"])).stdout, "inactive\n");
     await machine.run(["systemctl", "start", "--no-block", "slow", "gated"]);
     assert.equal((await driver.ask("start", order)).value, null, "as during a boot");
     assert.equal((await driver.ask("stop")).value, null);
