@@ -22,7 +22,7 @@ export const ranBefore = (unit: string, time: Millis): boolean => (runningSince.
 
 /** No program changes what these ask about. */
 const FIXED =
-  "ACPower|Architecture|Capability|ControlGroup|CPU|Firmware|FirstBoot|Kernel|Memory|Security|Virt";
+  "ACPower|Architecture|Capability|ControlGroup|CPU|Firmware|FirstBoot|Kernel[CV]|Memory|Security|Virt";
 const CONDITION = new RegExp(
   String.raw`^\s*((Condition|Assert)(?!${FIXED})\w+|ExecCondition)\s*=[ \t]*\S`,
   "m",
