@@ -519,6 +519,7 @@ test("X11: a disk or image in a spelling that no node reserves is not mounted", 
   const image = `${folder}/spelt.img`;
   for (const [source, plain] of [
     [`fuse2fs#${device}`, `${device}, type: fuse.fuse2fs`],
+    [`/usr/bin/fuse2fs#${image}`, `${image}, type: fuse.fuse2fs`],
     [image.slice(1), image],
   ] as const) {
     const member = memberOn("spelt.data", source);

@@ -104,7 +104,7 @@ async function placeOf(resource: Resource, operation: Operation): Promise<Place>
 
 /** No node reserves or probes a source that reads as a share or a bare name, and mount takes more spellings (X11). */
 async function requireNoDisk(source: string, { run }: Operation): Promise<void> {
-  const [, helper, rest = ""] = /^(?:([\w.-]+)#)?\/*(.*)/s.exec(source)!;
+  const [, helper, rest = ""] = /^(?:(?:[^#]*\/)?([^#/]+)#)?\/*(.*)/s.exec(source)!;
   const plain = /^[A-Z]+=/.test(rest) ? rest : `/${rest}`;
   const { disk, image } = await findSource(plain, run);
   if ((disk ?? image) === null) return;
@@ -118,6 +118,7 @@ async function start(resource: Resource, operation: StartOperation): Promise<voi
   await awaitMountsAbove(subject, parameters.at ?? "", operation);
   const place = await placeOf(resource, operation);
   const { at, disk } = place;
+  const isUnknown = !isBind(resource) && (mountedNameOf(resource) === "" || (disk ?? place.image) === null);
   const setting = await ruleOutOtherMounts(resource, place, operation);
   if (setting !== null) throw new Error(setting);
   const { state, why } = await examine(resource, place, operation);
@@ -130,7 +131,7 @@ async function start(resource: Resource, operation: StartOperation): Promise<voi
   else {
     if (disk === null && place.isDisk)
       throw new Error(`this machine has no block device ${subject}; check the path to the disk`);
-    if (!isBind(resource) && mountedNameOf(resource) === "") await requireNoDisk(subject, operation);
+    if (isUnknown) await requireNoDisk(subject, operation);
     if (disk !== null && BY_LOOP.test(parameters.options ?? ""))
       throw new Error(
         `${subject} is a block device; name its partition instead of the options loop, offset or sizelimit`,
@@ -149,6 +150,8 @@ async function start(resource: Resource, operation: StartOperation): Promise<voi
   }
   const mount = await ownMount(resource, place, operation, state === "stopped");
   if (mount !== undefined) noteMount(mount, operation);
+  // A helper may find its disk in any other way, as by an option.
+  if (mount !== undefined && isUnknown && state === "stopped") await requireNoDisk(mount.source, operation);
   if (mount !== undefined && place.image !== null) noteLoop(subject, mount, operation);
   // Another group may have mounted this place by another name at the same moment.
   const below = listMounts().find((each) => each.id === mount?.parent && each.at === at);
