@@ -90,6 +90,7 @@ export interface Caller {
 const isFree = (unit: string, state: UnitState, own: Caller["own"]): boolean =>
   isOfBoot(unit) ||
   hasOwnGuard(unit) ||
+  /^leasehold(d|-mac|-disks)\.service$/.test(unit) ||
   isOfSystem(unit, state) ||
   (isAsPackaged(state) && (own.includes(stemOf(unit)) || isHelper(unit)));
 

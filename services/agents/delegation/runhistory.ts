@@ -63,6 +63,7 @@ const wasQueued = (unit: string, time: Millis): boolean =>
 
 /** A call may be judged before systemd has run its jobs. */
 const JOBS_MS: Millis = 1000;
+const JOB_LOOKS = 4;
 
 /** Of an enabled unit: it was down at that time, and a member may have made its condition true. */
 export async function maySkipBoot(unit: string, state: UnitState, time: Millis): Promise<boolean> {
@@ -87,11 +88,18 @@ export async function skippedBelow(
     wait(JOBS_MS),
   ]);
   const named = new Set(tree.match(/\S+\.(service|target|timer|path|socket)$/gm));
-  const below = [...named].filter((unit) => !ranBefore(unit, time));
-  const skipped: string[] = [];
-  for (const [unit, state] of below.length === 0 ? [] : await plainStates(below)) {
-    const hasBegun = runs(state) || state.busy || state.startedAt >= time;
-    if (hasBegun && !isFree(unit, state) && (await maySkipBoot(unit, state, time))) skipped.push(unit);
+  let below = [...named].filter((unit) => !ranBefore(unit, time));
+  for (let looks = 1; below.length > 0; looks++) {
+    const states = await plainStates(below);
+    below = [];
+    for (const [unit, state] of states) {
+      const hasRun = state.startedAt >= time && state.result !== "exec-condition";
+      const hasBegun = runs(state) || state.busy || hasRun;
+      if (hasBegun && !isFree(unit, state) && (await maySkipBoot(unit, state, time))) below.push(unit);
+    }
+    // systemd may yet skip a unit that has a job.
+    if (looks === JOB_LOOKS || !below.some((unit) => states.get(unit)!.busy)) break;
+    await wait(JOBS_MS);
   }
-  return skipped;
+  return below;
 }

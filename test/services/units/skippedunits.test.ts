@@ -84,3 +84,21 @@ test("G14: nor is a package's unit with a trigger, unless it was about to start 
     await machine.run(["systemctl", "stop", "gated"]);
   }
 });
+
+test("a pulled-in task that systemd skips again is no order", async (t) => {
+  const write = (name: string, text: string) => machine.write(`/etc/systemd/system/${name}`, text);
+  await write(
+    "first-run.service",
+    "[Service]\nType=oneshot\nExecCondition=sh -c 'sleep 1.2; false'\nExecStart=true\n",
+  );
+  await write(
+    "db.service",
+    "[Unit]\nWants=first-run.service\n[Service]\nExecStart=sleep 1000\n[Install]\nWantedBy=default.target\n",
+  );
+  await machine.run(["sh", "-c", "systemctl enable --now db; sleep 0.1"]);
+  t.after(() => machine.run(["systemctl", "disable", "--now", "db"]));
+  assert.equal(
+    (await newDriver().ask("start", await withoutWord("systemctl start db; sleep 0.2"))).value,
+    null,
+  );
+});
