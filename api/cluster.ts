@@ -53,6 +53,7 @@ export function clusterService(
     (request: GroupWish): OperatorRequest => ({
       type,
       group: checkName(request.group, "the name of the group"),
+      ...(request.endsRefusal && { endsRefusal: true }),
       ...common(request),
     });
 

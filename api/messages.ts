@@ -214,6 +214,8 @@ export interface GroupWish {
   readonly group: string;
   readonly requestId: string;
   readonly by: string;
+  /** Only for a start: the operator's word that a refused member has left no work (G14). */
+  readonly endsRefusal?: boolean;
 }
 export interface ChangeNodesRequest {
   readonly action: "add" | "remove" | "promote" | "demote" | "replace" | "readmit" | "address";

@@ -98,7 +98,7 @@ export function addOperations(program: Command): void {
           const text = `${group} was stopped by ${known.stopped}, and stays so until: leasehold start ${group}`;
           throw new LeaseholdError("refused", text);
         }
-        return cluster.start(request, listener);
+        return cluster.start({ ...request, endsRefusal: true }, listener);
       });
     },
   );

@@ -39,6 +39,8 @@ export function move(ledger: Ledger, command: CommandOf<"move">): LedgerEvent[] 
     putLease(ledger, { ...lease, move: null, lastMoveRequest: requestId });
     return [...events, { type: "move-ended", group, requestId, reason: `${to} has it already` }];
   }
+  if (lease.refusedOn?.includes(to))
+    return refuse(command, "not-ready", `${to} has refused a member of ${group}; see \`leasehold status\`.`);
   const unwanted = unwantedThere(ledger, command, group, to);
   if (unwanted !== null) return unwanted;
   const session = currentSession(ledger, to);

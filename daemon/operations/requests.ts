@@ -13,7 +13,6 @@ import { describeFailure, describeFailureHistory } from "../../services/placemen
 import { failedOn } from "../../services/placement/place.ts";
 import {
   describeHoldBack,
-  isRefusedOn,
   isWrongEverywhere,
   whyHeldBack,
   whyHeldByRefusal,
@@ -84,7 +83,7 @@ function planOf(request: PlainRequest, why: WhyNowhere, ledger: Ledger): Operati
     case "stop":
       return stop(groupName(request.group), request.by);
     case "start":
-      return start(groupName(request.group), request.by, why, ledger);
+      return start(request, why, ledger);
     case "maintain":
       return maintain(request.group === null ? null : groupName(request.group), request.on, request.by);
   }
@@ -152,6 +151,8 @@ function stop(group: GroupName, by: string): OperationPlan<Stage> {
       switch (lease.state) {
         case "vacant": {
           const [free, next] = [freeRecordOf(ledger, group), nodeForFreeDisks(ledger, lease)];
+          const refusal = whyHeldByRefusal(lease);
+          if (refusal !== null) return undone(`${group} is stopped, but ${refusal}`);
           const stopped = `${group} is stopped`;
           if (free !== undefined && currentSession(ledger, free.node) === null)
             return done("stopped", `${stopped}; ${describeLeftActive(free.node, [free])}`);
@@ -179,11 +180,19 @@ function stop(group: GroupName, by: string): OperationPlan<Stage> {
 }
 
 /** Also clears the group's failures: an operator who starts it is assumed to have fixed their cause. */
-function start(group: GroupName, by: string, why: WhyNowhere, { leases }: Ledger): OperationPlan<Stage> {
-  const failed = [...(leases.get(group)?.failures.keys() ?? [])];
-  const refusers = leases.get(group)?.refusedOn ?? [];
+function start(
+  { group: name, by, endsRefusal }: Extract<PlainRequest, { type: "stop" | "start" }>,
+  why: WhyNowhere,
+  { leases }: Ledger,
+): OperationPlan<Stage> {
+  const group = groupName(name);
+  const { failures, refusedOn = [] } = leases.get(group) ?? {};
+  // A script may start a group unseen, so that says nothing of a refused member's work (G14).
+  const failed = [...(failures?.keys() ?? [])].filter((node) => endsRefusal || !refusedOn.includes(node));
   const word =
-    refusers.length === 0 ? "" : `, by your word that no refused work is left on ${list(refusers)}`;
+    endsRefusal && refusedOn.length > 0
+      ? `, by your word that no refused work is left on ${list(refusedOn)}`
+      : "";
   return {
     commands: [
       { type: "want", group, running: true, by },
@@ -253,8 +262,7 @@ export function move(
   const to = nodeId(request.to);
   const before = proposer.ledger().leases.get(group);
   const wouldStop = before?.state === "held" && before.holder?.node !== to;
-  // A move to the node that has refused the group ends that refusal.
-  const refusal = before === undefined || isRefusedOn(before, to) ? null : whyHeldByRefusal(before);
+  const refusal = before === undefined ? null : whyHeldByRefusal(before);
   const obstacle = wouldStop ? whyHeldBack(proposer.ledger(), group) : refusal;
   if (obstacle !== null) {
     const text = `${group} is not moved, because it could start nowhere: ${obstacle}; see \`leasehold status\``;

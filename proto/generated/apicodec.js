@@ -2331,6 +2331,7 @@ export const leasehold = $root.leasehold = (() => {
             GroupWish.prototype.group = "";
             GroupWish.prototype.requestId = "";
             GroupWish.prototype.by = "";
+            GroupWish.prototype.endsRefusal = false;
 
             GroupWish.encode = function (message, writer, _depth) {
                 if (!writer)
@@ -2345,6 +2346,8 @@ export const leasehold = $root.leasehold = (() => {
                     writer.uint32(18).string(message.requestId);
                 if (message.by != null && $Object.hasOwnProperty.call(message, "by") && message.by !== "")
                     writer.uint32(26).string(message.by);
+                if (message.endsRefusal != null && $Object.hasOwnProperty.call(message, "endsRefusal") && message.endsRefusal !== false)
+                    writer.uint32(32).bool(message.endsRefusal);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -2403,6 +2406,15 @@ export const leasehold = $root.leasehold = (() => {
                                 message.by = value;
                             else
                                 delete message.by;
+                            continue;
+                        }
+                    case 4: {
+                            if (wireType !== 0)
+                                break;
+                            if (value = reader.bool())
+                                message.endsRefusal = value;
+                            else
+                                delete message.endsRefusal;
                             continue;
                         }
                     }

@@ -78,10 +78,10 @@ function requestLines(ledger: Ledger, lease: Lease): string[] {
   if (move !== null) lines.push(`${group} is to move to ${move.to} (request ${move.requestId}).`);
   for (const [node, failed] of lease.failures) {
     const why = describeFailureHistory(ledger, lease, node);
-    const when = isRefusedOn(lease, node) ? "after a change of its services" : "after a while";
+    const when = isRefusedOn(lease, node) ? "only" : "after a while, or at once";
     lines.push(
-      `${group} failed on ${node} with token ${failed}${why}: it is forgiven ${when}, ` +
-        `or at once by \`leasehold retry ${group}\`.`,
+      `${group} failed on ${node} with token ${failed}${why}: it is forgiven ${when} ` +
+        `by \`leasehold retry ${group}\`.`,
     );
   }
   return lines;

@@ -181,8 +181,10 @@ export function leftActiveWarnings(ledger: Ledger): string[] {
   const { nodes = [], groups = [] } = ledger.document ?? {};
   return groups.flatMap((spec) => {
     const lease = ledger.leases.get(spec.name);
-    const refusal = lease && !ledger.stopped.has(spec.name) && whyHeldByRefusal(lease);
+    const refusal = lease && whyHeldByRefusal(lease);
     if (refusal) return `no node may start ${spec.name}: ${refusal}`;
+    if (lease?.state === "orphaned" && lease.holder && isRefusedOn(lease, lease.holder.node))
+      return `${lease.holder.node} has refused a member of ${spec.name}, and has yet to stop it; see its log`;
     if (spec.proofs !== "hard") return [];
     // A holder reports a start only if it is slow.
     const waits = lease?.report ? describeRound(ledger, spec.name) : [];

@@ -4,8 +4,10 @@ import { test } from "node:test";
 import { activeFault, holdsBack, recordActive } from "../../consensus/ledger/activemembers.ts";
 import { PHRASES } from "../../consensus/ledger/causes.ts";
 import { copyLedger } from "../../consensus/ledger/copy.ts";
+import { move as recordMove } from "../../consensus/ledger/moves.ts";
 import {
   type ClusterDocument,
+  type Command,
   type GroupSpec,
   groupName,
   type SessionId,
@@ -13,7 +15,7 @@ import {
 } from "../../consensus/ledger/types.ts";
 import { forcibleIn } from "../../daemon/operations/forcible.ts";
 import type { Proposer } from "../../daemon/operations/proposal.ts";
-import { move } from "../../daemon/operations/requests.ts";
+import { move, operate } from "../../daemon/operations/requests.ts";
 import { turnOf } from "../../daemon/restart/turn.ts";
 import { decodeLedger, encodeLedger } from "../../proto/state.ts";
 import { place } from "../../services/placement/place.ts";
@@ -467,6 +469,28 @@ test("G14: a refusal holds the group until an operator forgives it or its member
   assert.match(leftActiveWarnings(world.ledger).join(), /^no node may start web: alpha has refused it/);
   const restored = await decodeLedger(Readable.from(encodeLedger(world.ledger)));
   assert.deepEqual(restored.leases.get(web), world.lease());
+  world.done({ type: "want", group: web, running: false, by: "ada" });
+  assert.match(leftActiveWarnings(world.ledger).join(), /alpha has refused it/, "also while it is stopped");
+  world.done({ type: "want", group: web, running: true, by: "ada" });
+  const forgiven = (endsRefusal: boolean): boolean => {
+    const proposed: Command[] = [];
+    const proposer = {
+      ledger: () => world.ledger,
+      propose: (commands: readonly Command[]) => void proposed.push(...commands),
+      onChange: () => () => {},
+    } as unknown as Proposer;
+    operate(
+      proposer,
+      { type: "start", group: web, requestId: "1", by: "ada", endsRefusal },
+      () => "",
+      () => {},
+    )();
+    return proposed.some(({ type }) => type === "forgive");
+  };
+  assert.deepEqual([forgiven(false), forgiven(true)], [false, true]);
+  const moved = copyLedger(world.ledger);
+  recordMove(moved, { type: "move", group: web, to: alpha, requestId: "back" });
+  assert.deepEqual(moved.leases.get(web), world.lease(), "a move there is no such word");
   world.done({ type: "forgive", group: web, node: alpha });
   assert.equal(stateAfterDays(), "held");
   leader.act(world.releaseCommand(world.lease().holder!, web, true));
