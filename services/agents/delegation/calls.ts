@@ -19,6 +19,7 @@ import { userSlice } from "../tags.ts";
 import { GUEST_PROGRAMS } from "../unguarded.ts";
 import { PERL_BRIEF_CALLS } from "./briefcalls.ts";
 import { LAUNCHERS } from "./launchers.ts";
+import { withServerOf } from "./ownservers.ts";
 
 const CLIENTS = [...LAUNCHERS.map(({ name }) => name), ...GUEST_PROGRAMS];
 const PROGRAM_FOLDERS = ["/bin", "/usr/bin", "/usr/local/bin"];
@@ -67,7 +68,8 @@ sub line_of {
   my ($pid, $cgroup, $words) = @_;
   my ($variables, $status) = map { get("/proc/$pid/$_") } 'environ', 'status';
   my ($file, $host) = map { $variables =~ /(?:^|\0)(?:$_)=([^\0]+)/ ? $1 : '' }
-    'COMPOSE_FILE', 'DOCKER_HOST|DOCKER_CONTEXT|CONTAINER_HOST';
+    'COMPOSE_FILE', $words =~ /^[^\0]*tmux\0/ ? 'TMUX' : $words =~ /^[^\0]*screen\0/ ? 'STY'
+      : 'DOCKER_HOST|DOCKER_CONTEXT|CONTAINER_HOST';
   my ($begun) = get("/proc/$pid/stat") =~ /.*\)(?: \S+){19} (\d+)/s;
   my $ids = join(' ', $status =~ /^[UG]id:\s+\d+\s+(\d+)/mg, $status =~ /^Groups:\t(.*)/m);
   my ($own) = get("/proc/$pid/cgroup") =~ /^0::(.*)/m;
@@ -157,7 +159,7 @@ export interface Call {
   readonly folder: string;
   /** The caller's COMPOSE_FILE, or empty. */
   readonly composeFile: string;
-  /** The engine that a variable of the caller chooses, or empty. */
+  /** The server or engine that a variable of the caller chooses, or empty. */
   readonly host: string;
   /** When the caller's process began, by the boot-time clock. */
   readonly begunAt: Millis;
@@ -205,8 +207,9 @@ function startWatcher(): NonNullable<typeof watcher> {
     createInterface(child.stdout).on("line", (line) => {
       if (line === "ready") return resolve(true);
       const [hex = "", phase, cgroup = ""] = line.split(/ (\w+) (.*)/);
-      const [pid, folder = "/", composeFile = "", host = "", begun, ids = "", own = "", ...words] =
+      const [pid, folder = "/", composeFile = "", host = "", begun, ids = "", own = "", ...typed] =
         Buffer.from(hex, "hex").toString().split("\0").slice(0, -1);
+      const words = host === "" ? typed : withServerOf(host, typed);
       const caller = {
         pid: Number(pid),
         cgroup: own,

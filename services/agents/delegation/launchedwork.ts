@@ -65,15 +65,14 @@ async function workOf(
     launcher.isSupervisor
       ? member?.split(".")[0] === spec.name.split(".")[0]
       : isTagOf(runtimeDirectory, spec.name, member);
-  const own = all.flatMap(({ pid, member, program }) =>
-    isOwn(member) && launcher.server?.test(program) ? pid : [],
-  );
-  // A member with a server of its own may ask another one too.
-  if (
-    own.length > 0 &&
-    (allGoTo(launcher.name, own, request.askings) ?? !BRIEF_CLIENTS.includes(launcher.name))
-  )
-    return [];
+  const servers = all.filter(({ program }) => launcher.server?.test(program));
+  const own = servers.flatMap(({ pid, member }) => (isOwn(member) ? pid : []));
+  const others = servers.flatMap(({ pid, member }) => (isOwn(member) ? [] : pid));
+  // A member with a server of its own may ask another one too. A supervisor's named services are followed apart.
+  const hasMachinesOwn = servers.some(({ member }) => member === null);
+  const isFollowed =
+    !BRIEF_CLIENTS.includes(launcher.name) && (!hasMachinesOwn || (request.services ?? []).length > 0);
+  if (own.length > 0 && (allGoTo(launcher.name, { own, others }, request.askings) ?? isFollowed)) return [];
   // The server may be that of another member, which does not stop with this one.
   const begun = begunSince(all, request.since);
   // An order to a user's systemd makes no process in a service that runs already.

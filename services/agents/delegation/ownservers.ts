@@ -5,9 +5,17 @@ import { attempt } from "../tags.ts";
 
 const unixSockets = (): string => attempt(() => readFileSync("/proc/net/unix", "utf8"), "");
 
-function socketNamedBy(request: string): string | undefined {
-  const path = /tmux\s+(?:-\w+\s+|-f\s+\S+\s+)*?-[a-z\d]*[LS]\s*(\S+)/.exec(request)?.[1];
-  return path && basename(path);
+const socketNamedBy = (request: string): string | undefined =>
+  /tmux\s+(?:-\w+\s+|-f\s+\S+\s+)*?-[a-z\d]*[LS]\s*(\S+)/.exec(request)?.[1];
+
+/** The call as it would be without `variable`, its TMUX or STY, which names a server where no option does. Pure. */
+export function withServerOf(variable: string, [program = "", ...words]: readonly string[]): string[] {
+  const has = (option: RegExp): boolean => words.some((word) => option.test(word));
+  if (basename(program) === "tmux" && socketNamedBy(["tmux", ...words].join(" ")) === undefined)
+    return [program, "-S", variable.split(",")[0]!, ...words];
+  if (basename(program) !== "screen" || has(/^-(l(s|ist)|wipe|v|[a-zA-Z]*[mSrxQ][a-zA-Z]*)$/))
+    return [program, ...words];
+  return [program, "-S", variable, ...(has(/^-[a-zA-Z]*X/) ? [] : ["-X", "screen"]), ...words];
 }
 
 /** Call it before a member starts. A tmux server with a name is the member's own, unless it runs already. */
@@ -15,7 +23,7 @@ export function ownServerTest(): (request: string) => boolean {
   const sockets = unixSockets();
   return (request) => {
     const name = socketNamedBy(request);
-    return name !== undefined && !sockets.includes(`/${name}\n`);
+    return name !== undefined && !sockets.includes(`/${basename(name)}\n`);
   };
 }
 
@@ -44,16 +52,27 @@ export interface Asking {
   readonly user?: number | undefined;
 }
 
-/** Whether one of these servers has the socket that each of them names. Each user has a folder of sockets. */
-function allGoToTmux(servers: readonly number[], askings: readonly Asking[]): boolean {
+interface Servers {
+  readonly own: readonly number[];
+  readonly others: readonly number[];
+}
+
+/** Each user has a folder of sockets. With PrivateTmp=, another server may have the very same path. */
+function allGoToTmux({ own, others }: Servers, askings: readonly Asking[]): boolean {
   const table = unixSockets();
-  const sockets = servers.flatMap((pid) => socketsOf(pid, table));
-  return askings.every(({ text, user }) =>
-    sockets.some((path) => {
-      const owner = Number(/\/tmux-(\d+)\/[^/]+$/.exec(path)?.[1] ?? user);
-      return basename(path) === (socketNamedBy(text) ?? "default") && (user === undefined || user === owner);
-    }),
-  );
+  return askings.every(({ text, user }) => {
+    const named = socketNamedBy(text) ?? "default";
+    const fits = (path: string): boolean =>
+      named.startsWith("/")
+        ? path === named
+        : basename(path) === basename(named) &&
+          `${user}` === (/\/tmux-(\d+)\/[^/]+$/.exec(path)?.[1] ?? `${user}`);
+    const fitting = (pids: readonly number[]) => pids.flatMap((pid) => socketsOf(pid, table)).filter(fits);
+    // The call that a step stands for is judged too.
+    if (user === undefined)
+      return own.some((pid) => socketsOf(pid, table).some((path) => basename(path) === basename(named)));
+    return fitting(own).length > 0 && fitting(others).every((path) => fitting(own).includes(path));
+  });
 }
 
 /** A server keeps the arguments that have named its session. */
@@ -63,13 +82,16 @@ function allGoToScreen(servers: readonly number[], askings: readonly Asking[]): 
     const name = sessionIn(
       attempt(() => readFileSync(`/proc/${pid}/cmdline`, "utf8"), "").replaceAll("\0", " "),
     );
-    return [`${pid}`, `${pid}.${name}`, name ?? ""];
+    return [`${pid}`, name ?? ""];
   });
-  return askings.every(({ text }) => own.includes(sessionIn(text.slice(text.indexOf("screen"))) ?? "-"));
+  return askings.every(({ text }) => {
+    const session = sessionIn(text.slice(text.indexOf("screen"))) ?? "-";
+    return own.includes(/^(\d+)\./.exec(session)?.[1] ?? session);
+  });
 }
 
 /** Undefined for any other launcher. */
-export function allGoTo(launcher: string, servers: readonly number[], askings: readonly Asking[]) {
+export function allGoTo(launcher: string, servers: Servers, askings: readonly Asking[]) {
   if (launcher === "tmux") return allGoToTmux(servers, askings);
-  return launcher === "screen" ? allGoToScreen(servers, askings) : undefined;
+  return launcher === "screen" ? allGoToScreen(servers.own, askings) : undefined;
 }

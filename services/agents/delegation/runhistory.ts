@@ -2,7 +2,7 @@
 import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { hasSystemd, systemctl } from "../systemctl.ts";
-import { monotonicNow, plainStates, runs, type UnitState } from "../unit.ts";
+import { monotonicNow, plainStates, type UnitState } from "../unit.ts";
 import { beginningOf, unitRuns } from "./begununits.ts";
 import { ask } from "./engines.ts";
 
@@ -28,18 +28,19 @@ const CONDITION = new RegExp(
   "m",
 );
 
-/** Whether systemd would skip the unit now. Its `ExecCondition=` is not run. */
+/** Whether systemd may skip the unit as things stand. Nobody but systemd may run an `ExecCondition=`. */
 async function wouldSkip(unit: string): Promise<boolean> {
   const text = await systemctl(["cat", "--", unit]).catch(() => "");
   if (!CONDITION.test(text)) return false;
-  const lines = text.match(/^[ \t]*(Condition|Assert)\w+\s*=.*/gm) ?? [];
-  const conditions = lines.map((line) => line.trim().replace(/\s*=\s*/, "="));
-  return (
-    conditions.length > 0 &&
-    ask("systemd-analyze", ["condition", ...conditions]).then(
-      () => false,
-      () => true,
-    )
+  if (/^\s*ExecCondition\s*=[ \t]*\S/m.test(text)) return true;
+  const lines = (text.match(/^[ \t]*(Condition|Assert)\w+\s*=.*/gm) ?? []).map((line) =>
+    line.trim().replace(/\s*=\s*/, "="),
+  );
+  // Only the unit gives a specifier its meaning, but systemd takes one only from version 250.
+  const asked = lines.join().includes("%") ? [`--unit=${unit}`] : lines;
+  return ask("systemd-analyze", ["condition", ...asked]).then(
+    () => false,
+    () => true,
   );
 }
 
@@ -76,30 +77,61 @@ export async function maySkipBoot(unit: string, state: UnitState, time: Millis):
   );
 }
 
-/** The units of that kind which those pull in, and which have begun since that time or are about to. */
+type IsFree = (unit: string, state: UnitState) => boolean;
+
+async function treeOf(units: readonly string[]): Promise<string[]> {
+  const text =
+    units.length === 0 ? "" : await systemctl(["list-dependencies", "--all", "--plain", "--", ...units]);
+  return [...new Set(text.match(/\S+\.(service|target|timer|path|socket)$/gm))];
+}
+
+async function skippedAmong(
+  states: Iterable<[string, UnitState]>,
+  time: Millis,
+  isFree: IsFree,
+): Promise<string[]> {
+  const skipped: string[] = [];
+  for (const [unit, state] of states)
+    if (state.loaded && !isFree(unit, state) && (await maySkipBoot(unit, state, time))) skipped.push(unit);
+  return skipped;
+}
+
+const statesOf = async (units: readonly string[]) =>
+  units.length === 0 ? [] : [...(await plainStates(units))];
+
+/** What those units may set off at any later time, directly or by way of others. */
+async function followersOf(units: readonly string[], known: readonly string[] = []): Promise<string[]> {
+  if (units.length === 0) return [];
+  const text = await systemctl([
+    "show",
+    "--value",
+    "--property=OnSuccess,OnFailure,Triggers",
+    "--",
+    ...units,
+  ]);
+  const next = (text.match(/\S+/g) ?? []).filter((unit) => !known.includes(unit) && !unit.includes("@."));
+  return next.length === 0 ? [] : [...new Set([...next, ...(await followersOf(next, [...known, ...next]))])];
+}
+
+/** The units of that kind which those bring up, and which have begun since that time or are yet to. */
 export async function skippedBelow(
   units: readonly string[],
   time: Millis,
-  isFree: (unit: string, state: UnitState) => boolean,
+  isFree: IsFree,
 ): Promise<string[]> {
   if (units.length === 0) return [];
-  const [tree] = await Promise.all([
-    systemctl(["list-dependencies", "--all", "--plain", "--", ...units]),
-    wait(JOBS_MS),
-  ]);
-  const named = new Set(tree.match(/\S+\.(service|target|timer|path|socket)$/gm));
-  let below = [...named].filter((unit) => !ranBefore(unit, time));
-  for (let looks = 1; below.length > 0; looks++) {
-    const states = await plainStates(below);
-    below = [];
-    for (const [unit, state] of states) {
-      const hasRun = state.startedAt >= time && state.result !== "exec-condition";
-      const hasBegun = runs(state) || state.busy || hasRun;
-      if (hasBegun && !isFree(unit, state) && (await maySkipBoot(unit, state, time))) below.push(unit);
-    }
+  const hasBegun = ([, state]: [string, UnitState]): boolean =>
+    state.busy || (state.startedAt >= time && state.result !== "exec-condition");
+  const [tree] = await Promise.all([treeOf(units), wait(JOBS_MS)]);
+  let begun = (await statesOf(tree)).filter(hasBegun);
+  const followers = await followersOf(begun.map(([unit]) => unit));
+  const later = await skippedAmong(await statesOf(followers), time, isFree);
+  for (let looks = 1; ; looks++) {
+    const skipped = await skippedAmong(begun, time, isFree);
     // systemd may yet skip a unit that has a job.
-    if (looks === JOB_LOOKS || !below.some((unit) => states.get(unit)!.busy)) break;
+    const isOpen = begun.some(([unit, { busy }]) => busy && skipped.includes(unit));
+    if (looks === JOB_LOOKS || !isOpen) return [...skipped, ...later];
     await wait(JOBS_MS);
+    begun = (await statesOf(skipped)).filter(hasBegun);
   }
-  return below;
 }

@@ -142,7 +142,14 @@ test("G14: work in another's tmux is an order, and in the member's own it is non
   await machine.write("/run/hides", `system q(${besideItsOwn})`);
   await install("perl /run/hides");
   const driver = newDriver();
-  for (const order of [await withoutWord(inServer("other")), LISTED]) {
+  const [other, mine] = ["/tmp/tmux-0/other", "tmux new -d sleep 3487"];
+  for (const start of [
+    inServer("other"),
+    null,
+    `${mine}; ${thrice(`TMUX=${other},0,0 tmux neww -d sleep 3487`)}`,
+    `tmux -S /run/other new -d sleep 3487; ${thrice(`tmux -S ${other} neww -d sleep 3487`)}`,
+  ]) {
+    const order = start === null ? LISTED : await withoutWord(start);
     assert.match(String((await driver.ask("start", order)).value), /it calls "tmux", .*--force/);
     assert.equal((await driver.ask("stop")).value, null);
   }
@@ -160,6 +167,9 @@ test("G14: the same holds for screen, however its command is written", async (t)
     `screen -dmS own sleep 3487; ${thrice(`screen -XS ${name} screen sleep 3487`)}`;
   const driver = newDriver();
   assert.match(String((await driver.ask("start", await withoutWord(besideItsOwn("ops")))).value), /"screen"/);
+  assert.equal((await driver.ask("stop")).value, null);
+  const byVariable = await withoutWord(thrice("STY=$(ls /run/screen/S-root | grep ops) screen sleep 3487"));
+  assert.match(String((await driver.ask("start", byVariable)).value), /"screen"/);
   assert.equal((await driver.ask("stop")).value, null);
   assert.equal((await driver.ask("start", await withoutWord(besideItsOwn("own")))).value, null);
 });

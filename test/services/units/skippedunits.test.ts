@@ -35,10 +35,14 @@ test("G14: nor is a pulled-in target with a condition, or a service that still w
   await write("waits.service", `${gate}After=above.service\n[Service]\nExecStart=sleep 1000\n`);
   t.after(() => machine.tryRun(["systemctl", "disable", "--now", "above", "gate.target", "waits"]));
   const driver = newDriver();
-  for (const below of ["gate.target", "waits.service"]) {
+  for (const [tie, below] of [
+    ["Wants", "gate.target"],
+    ["Wants", "waits.service"],
+    ["OnSuccess", "waits.service"],
+  ]) {
     await write(
       "above.service",
-      `[Unit]\nWants=${below}\n[Service]\nType=oneshot\nExecStart=sleep 1000\n${boot}`,
+      `[Unit]\n${tie}=${below}\n[Service]\nType=oneshot\nExecStart=sleep 1000\n${boot}`,
     );
     await machine.run(["sh", "-c", "systemctl stop above; systemctl enable above; sleep 0.1"]);
     const answer = await driver.ask("start", await withoutWord(thrice("systemctl start --no-block above")));
@@ -63,18 +67,18 @@ test("G14: nor is a package's unit with a trigger, unless it was about to start 
   await write("slow.service", "[Service]\nType=oneshot\nExecStart=sleep 1000\n");
   await write(
     "gated.service",
-    "[Unit]\nConditionPathExists=!/run/off\nAfter=slow.service\nStartLimitIntervalSec=0\n" +
+    "[Unit]\nConditionPathExists=!/run/%N-off\nAfter=slow.service\nStartLimitIntervalSec=0\n" +
       "[Service]\nExecStart=sleep 1000\n[Install]\nWantedBy=default.target\n",
   );
   await machine.run(["sh", "-c", "systemctl enable gated; systemctl start gated.timer"]);
   t.after(() => machine.tryRun(["systemctl", "disable", "--now", "gated.timer", "gated", "slow"]));
-  const calls = `rm -f /run/off; ${thrice("systemctl start --no-block gated")}; systemctl stop slow`;
+  const calls = `rm -f /run/gated-off; ${thrice("systemctl start --no-block gated")}; systemctl stop slow`;
   await machine.write("/run/hides", `system q(${calls})`);
   await install("perl /run/hides");
   for (const order of [await withoutWord(calls), LISTED]) {
     const driver = newDriver();
     if (order === LISTED)
-      await machine.run(["sh", "-c", ": >/run/off; systemctl start --no-block slow gated"]);
+      await machine.run(["sh", "-c", ": >/run/gated-off; systemctl start --no-block slow gated"]);
     assert.match(String((await driver.ask("start", order)).value), /start gated\.service/);
     assert.equal((await driver.ask("stop")).value, null);
     assert.equal((await machine.tryRun(["systemctl", "is-active", "gated"])).stdout, "inactive\n");
