@@ -65,7 +65,7 @@ sub look_at_caller {
   my $is_elsewhere = grep { m'${OTHER_MACHINE.source}' } @$options;
   my $named = $is_elsewhere == 1 && $manager eq '--user' ? user_behind(@all) : undef;
   ($user, $is_elsewhere) = ($named, 0) if defined $named && (!$user || $user == $named);
-  my ($as) = join("\0", '', @all, '') =~ /\0(?:-M\0?|--machine[=\0])([^\0\@]*\@|)\.host\0/;
+  my ($as) = join("\0", '', @all, '') =~ /\0(?:-M\0?|--machine[=\0])([^\0\@]*\@|(?=\.host))(?:\.host)?\0/;
   $is_elsewhere = 0 if $is_elsewhere == 1 && defined $as && ($manager eq '--system' || length($as) < 2);
   $manager = "--user=$user" if $manager eq '--user' && $user && !$>;
   # Root's guard must not end a unit for a user who could not.

@@ -13,10 +13,12 @@ import {
 import { optionsOfRun } from "./runneroptions.ts";
 import { shellStepsIn } from "./texts.ts";
 
-const VERBS = /^(start|restart|reload-or-restart|enable|reenable)$/;
-const METHODS = /(^|\.)(Start|StartTransient|Restart|ReloadOrRestart)Unit$/;
+const VERBS = /^(start|restart|reload-or-restart|isolate|enable|reenable)$/;
+const METHODS = /(^|\.)(Start|StartTransient|Restart|ReloadOrRestart|Enqueue)Unit(Job|Replace|WithFlags)?$/;
+const OBJECT = /\/org\/freedesktop\/systemd1\/unit\/(\w+)$/;
+const OWN_METHODS = /(^|\.)(Start|Restart|ReloadOrRestart|EnqueueJob)$/;
 const PULLS_IN = /^(?:-p|--property=)?(?:Wants|Requires|BindsTo|Upholds|OnSuccess)=(.*)/;
-const THIS_MACHINE = / (-M ?|--machine[= ])(\S*@)?\.host(?= )/;
+const THIS_MACHINE = / (-M ?|--machine[= ])(\S*@|(\S*@)?\.host)(?= )/;
 const OTHER_MANAGER = /^(--user|--session|--host.*|--machine.*|-[HM].*)$/;
 
 /** The words of a call that may name a unit to start, in whichever manager. Pure. */
@@ -24,15 +26,22 @@ export function namesInOrder([program = "", ...words]: readonly string[]): strin
   if (basename(program) === "systemd-run")
     return words.flatMap((word) => PULLS_IN.exec(word)?.[1]?.match(/\S+/g) ?? []);
   if (basename(program) !== "systemctl") {
+    const own = words.flatMap((word) => OBJECT.exec(word)?.[1] ?? []);
+    if (own.length > 0 && words.some((word) => OWN_METHODS.test(word)))
+      return own.map((name) =>
+        name.replace(/_(..)/g, (_, hex) => String.fromCharCode(Number.parseInt(hex, 16))),
+      );
     if (!words.some((word) => METHODS.test(word))) return [];
     return words.flatMap(
       (word) => /^(?:string:)?['"]?(\S+\.(?:service|target|timer|path|socket))['"]?$/.exec(word)?.[1] ?? [],
     );
   }
+  if (words.filter((word) => !word.startsWith("-")).join() === "default") return ["default.target"];
   const verb = words.findIndex((word) => VERBS.test(word));
   if (verb < 0 || (words[verb]!.endsWith("enable") && !words.includes("--now"))) return [];
   // A template starts nothing, and would make systemd refuse the question about the others.
   const names = words.slice(verb + 1).filter((word) => !/^-|^$|@(\.\w+)?$/.test(word));
+  if (words[verb] === "isolate") return names.map((name) => (name.includes(".") ? name : `${name}.target`));
   // `enable` also takes the path of a unit's file.
   return words[verb]!.endsWith("enable") ? names.map((name) => basename(name)) : names;
 }
@@ -42,7 +51,7 @@ export function namesToStart(call: readonly string[]): string[] {
   const isHere = THIS_MACHINE.test(`${call.join(" ")} `);
   const isOthers = (word: string): boolean =>
     OTHER_MANAGER.test(word) && !(isHere && /^(-M|--machine)/.test(word));
-  return call.slice(1).some(isOthers) ? [] : namesInOrder(call).filter((name) => name !== ".host");
+  return call.slice(1).some(isOthers) ? [] : namesInOrder(call).filter((name) => !/(^|@)\.host$/.test(name));
 }
 
 export const makesUnit = ([program = ""]: readonly string[]): boolean => basename(program) === "systemd-run";

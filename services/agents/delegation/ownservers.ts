@@ -77,7 +77,7 @@ function allGoToTmux({ own, others }: Servers, askings: readonly Asking[]): bool
 
 /** A server keeps the arguments that have named its session. */
 function allGoToScreen(servers: readonly number[], askings: readonly Asking[]): boolean {
-  const sessionIn = (text: string) => /(?:^|\s)-[a-zA-Z]*S[a-zA-Z]*\s+(\S+)/.exec(text)?.[1];
+  const sessionIn = (text: string) => /(?:^|\s)-[a-zA-Z]*[Srx][a-zA-Z]*\s+([^\s-]\S*)/.exec(text)?.[1];
   const own = servers.flatMap((pid) => {
     const name = sessionIn(
       attempt(() => readFileSync(`/proc/${pid}/cmdline`, "utf8"), "").replaceAll("\0", " "),

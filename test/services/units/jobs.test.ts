@@ -54,7 +54,7 @@ test("G13: so does each task that its start waits for, however the call names it
     ...["firm", "firmer", "worker"].map((unit) => `systemctl start ${unit}`),
     "systemctl enable --now /etc/systemd/system/step.service",
     `systemd-run --service-type oneshot ${WORK}`,
-    "systemctl --check-inhibitors no -M .host start task",
+    "systemctl --check-inhibitors no -M root@ start task",
     `systemd-run --wa --machine=.host --slice system.slice ${WORK}`,
     "systemd-run --wait systemctl start task",
     `systemd-run --wait sh -c 'setsid systemd-run --scope ${WORK}; true'`,

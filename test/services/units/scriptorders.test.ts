@@ -6,8 +6,18 @@ import { has, machine, newDriver, property, startUserManager, until } from "./ma
 import { CALLS, MARKING, SYSTEMCTL, script } from "./members.ts";
 import { install, LISTED, ORDERS_DEMO, thrice, withoutWord } from "./orders.ts";
 
+const [SYSTEMD, OBJECT] = ["org.freedesktop.systemd1", "/org/freedesktop/systemd1/unit/demo_2eservice"];
+
 for (const [what, start, reason] of [
   ["starts a disabled unit", CALLS, ORDERS_DEMO],
+  ["starts it by --machine", thrice("systemctl -M root@ start demo"), ORDERS_DEMO],
+  // systemd refuses to isolate that unit, which spares the machine.
+  ["isolates it", thrice("systemctl isolate demo.service"), ORDERS_DEMO],
+  [
+    "calls its object",
+    thrice(`busctl call ${SYSTEMD} ${OBJECT} ${SYSTEMD}.Unit Start s replace`),
+    ORDERS_DEMO,
+  ],
   ["starts it and then fails", `${CALLS}; exit 1`, ORDERS_DEMO],
   ["enables it first", `${SYSTEMCTL} enable --now demo; ${CALLS}`, ORDERS_DEMO],
   ["enables it until the reboot", thrice("systemctl enable --runtime --now demo"), ORDERS_DEMO],
