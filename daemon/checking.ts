@@ -72,9 +72,10 @@ async function check(job: Extract<Job, { type: "check" }>): Promise<ApplyVerdict
   const own = asked.length === 0 ? [] : [await unitStatesWithMounts(asked).catch(() => new Map())];
   const states = [...own, ...(job.peerUnits?.values() ?? [])];
   const guarded = withGuardedMembers(checked, source, restored ?? current, states);
-  const failing = checked.changes.length === 0 ? job.failing : [];
+  const { failing, refused }: Pick<typeof job, "failing" | "refused"> =
+    checked.changes.length === 0 ? job : {};
   const forced = force
-    ? { states, withGuests: await forcedIn(checked.document, states, failing), failing, restored }
+    ? { states, withGuests: await forcedIn(checked.document, states, failing), refused, restored }
     : null;
   const allowed = await withAllowedWork(guarded, current, forced);
   if (!allowed.ok) return allowed;

@@ -194,16 +194,10 @@ const passingOn = ({ plannedSuccessor }: LeaseView): string =>
 const whyGivenUp = ({ why, cause }: NonNullable<LocalGroup["gaveUp"]>, revision: number): string =>
   cause === "wrong-everywhere" ? `${why} ${inRevision(revision)}` : why;
 
-/** A revision may have allowed a refused member its orders while it still ran (G14). */
-function causeNow(cause: Cause, { of }: LeaseView): Cause {
-  const isLifted = of.report?.cause === "refused" && !of.refusedOn?.some((node) => node === of.holder?.node);
-  return cause === "unguarded" && isLifted ? "wrong-here" : cause;
-}
-
 const givenUp = ({ view }: ServingBasis, local: LocalGroup, lease: LeaseView): Leaving | null =>
   local.gaveUp === null || local.token !== lease.token
     ? null
-    : because(whyGivenUp(local.gaveUp, view.revision), true, causeNow(local.gaveUp.cause, lease));
+    : because(whyGivenUp(local.gaveUp, view.revision), true, local.gaveUp.cause);
 
 function shouldLeave(
   basis: ServingBasis,

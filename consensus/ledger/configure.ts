@@ -2,7 +2,6 @@
 
 import type { NodeId } from "../core/types.ts";
 import { activeFault, forgetActive } from "./activemembers.ts";
-import { allowedTo, ORDERS } from "./allowances.ts";
 import { CAUSES_FROM } from "./causes.ts";
 import { mountsDisk, movedDisk, withDroppedDisks } from "./disks.ts";
 import { documentFault, factsOf } from "./document.ts";
@@ -122,12 +121,6 @@ function reconcile(
       events.push({ type: "move-ended", group: lease.group, requestId: lease.move.requestId, reason });
       kept = { ...kept, move: null };
     }
-    // No other change says anything about the work that a refused member has left (G14).
-    if (
-      lease.refusedOn !== undefined &&
-      allowedOrdersOf(spec) > allowedOrdersOf(groupSpecOf(before, lease.group))
-    )
-      kept = { ...kept, refusedOn: [] };
     const unproven = nowUnproven(ledger, lease, spec, nodes);
     if (unproven !== null) {
       const { exclusive: mayAnswer } = factsOf(spec);
@@ -166,9 +159,6 @@ function reconcile(
   oweProbes(ledger, before.document);
   return events;
 }
-
-const allowedOrdersOf = (spec: GroupSpec | null): number =>
-  spec?.members.filter(({ name }) => allowedTo(spec, name).includes(ORDERS)).length ?? 0;
 
 /** The last holder of a vacant group whose proof no longer counts. Only an orphan can get a better one (N10). */
 function nowUnproven(ledger: Ledger, { state, stopped }: Lease, spec: GroupSpec, nodes: ReadonlySet<NodeId>) {

@@ -38,7 +38,7 @@ import { type PeerUnits, unitsOf } from "../outliving/units.ts";
 import { inSlices } from "../slices.ts";
 import { type AskOwners, describeConflicts, newAddresses } from "./addressconflicts.ts";
 import type { Answers, DocumentWorker, Ports } from "./documentworker.ts";
-import { describeExcused, forcibleIn, type IsPhysical } from "./forcible.ts";
+import { describeExcused, forcibleIn, type IsPhysical, refusedGroups } from "./forcible.ts";
 import { withHiddenValues } from "./hiddenvalues.ts";
 import type { AskUnits } from "./peerunits.ts";
 import { onBehalfOf, type Proposer, proposeAndWait, refusalIn } from "./proposal.ts";
@@ -301,6 +301,7 @@ export class DocumentOperations {
             failures.size > 0 && report?.state !== "running" ? group : [],
           )
         : [],
+      refused: force ? refusedGroups(this.#ledger) : [],
       restored,
       packed: true,
     } as const;

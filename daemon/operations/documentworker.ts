@@ -38,6 +38,7 @@ export type Job =
       readonly force?: boolean;
       /** With `force`: the groups that are down after a failure. */
       readonly failing?: readonly GroupName[];
+      readonly refused?: readonly GroupName[];
       /** Of a forced rollback. What that revision has allowed its members counts again. */
       readonly restored?: ClusterDocument | undefined;
       /** Asks for `packedGroups` in the answer. Earlier releases do not. */

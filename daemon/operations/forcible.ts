@@ -9,6 +9,7 @@ import type {
   ClusterDocument,
   GroupName,
   GroupSpec,
+  Lease,
   Ledger,
   MemberSpec,
 } from "../../consensus/ledger/types.ts";
@@ -20,7 +21,7 @@ import {
   UNLESS_NEVER_PAUSED,
 } from "../../fencing/devices/pauses.ts";
 import { describeSuppliesApart, withSuppliesApart } from "../../fencing/devices/supplies.ts";
-import { whyHeldByRefusal } from "../../services/placement/verdicts.ts";
+import { isRefusedOn, whyHeldByRefusal } from "../../services/placement/verdicts.ts";
 import { allowedBefore } from "../outliving/unleased.ts";
 import { list } from "./names.ts";
 import type { AskUnits } from "./peerunits.ts";
@@ -57,17 +58,26 @@ const programOf = (member: MemberSpec): string[] => {
   ];
 };
 
-/** A refusal holds only its own group, so `next` would get round it without that group or with its services (G14). */
+const isHeldByRefusal = (lease: Lease): boolean =>
+  whyHeldByRefusal(lease) !== null || (lease.state !== "vacant" && isRefusedOn(lease, lease.holder!.node));
+
+/** Of several, those that are not stopped, so that an operator can single one out. */
+export function refusedGroups({ leases, stopped }: Ledger): GroupName[] {
+  const all = [...leases.values()].filter(isHeldByRefusal).map(({ group }) => group);
+  return all.length === 1 ? all : all.filter((group) => !stopped.has(group));
+}
+
+/** A refusal holds only its own group, so a service would get round it in another, also some revisions later (G14). */
 function refusalsEvadedBy(ledger: Ledger, { groups }: ClusterDocument): string[] {
-  return [...ledger.leases.values()].flatMap((lease) => {
-    const { group, refusedOn = [], state, holder } = lease;
-    const isStopping = state !== "vacant" && holder !== null && refusedOn.includes(holder.node);
-    if (!isStopping && whyHeldByRefusal(lease) === null) return [];
-    const programsOf = (name: GroupName) => groupSpecOf(ledger, name)?.members.flatMap(programOf) ?? [];
+  const programsIn = (revision: Pick<Ledger, "document">, name: GroupName): string[] =>
+    groupSpecOf(revision, name)?.members.flatMap(programOf) ?? [];
+  return [...ledger.leases.values()].filter(isHeldByRefusal).flatMap(({ group, refusedOn = [] }) => {
+    const own = ledger.revisions.flatMap((revision) => programsIn(revision, group));
     const takesOver = ({ name, members }: GroupSpec): boolean =>
+      name !== group &&
       members
         .flatMap(programOf)
-        .some((each) => programsOf(group).includes(each) && !programsOf(name).includes(each));
+        .some((each) => own.includes(each) && !programsIn(ledger, name).includes(each));
     if (groups.some(({ name }) => name === group) && !groups.some(takesOver)) return [];
     return `${list(refusedOn)} has refused a member of ${group}, and another group would not wait for its work to end`;
   });
@@ -90,6 +100,8 @@ export async function forcibleIn(
       `Repeat leasehold fence test ${node} --really after this change`,
   );
   const evaded = refusalsEvadedBy(ledger, next);
+  const refused = refusedGroups(ledger);
+  const several = `--force allows no unseen order while ${list(refused)} are refused; first stop all but one of them`;
   const apart = withSuppliesApart(next, ledger.document).map(describeSuppliesApart);
   const pausable = pausableIn(next, ledger.document);
   const physical = await Promise.all(pausable.map(isPhysical));
@@ -103,7 +115,14 @@ export async function forcibleIn(
       ...evaded.map((text) => `${text}. Make sure that none of it is left there, and add --force`),
       ...(pause ? [`${pause}. ${UNLESS_NEVER_PAUSED}`] : []),
     ],
-    warnings: [...unprobed, ...weakened, ...apart, ...evaded, ...(pause ? [pause] : [])],
+    warnings: [
+      ...unprobed,
+      ...weakened,
+      ...apart,
+      ...evaded,
+      ...(pause ? [pause] : []),
+      ...(refused.length > 1 ? [several] : []),
+    ],
   };
 }
 

@@ -96,8 +96,8 @@ export interface Forced {
   /** Of each node. */
   readonly states: readonly UnitStates[];
   readonly withGuests?: readonly MemberSpec[];
-  /** The groups that are down after a failure. Only a start shows a call that no text has. */
-  readonly failing?: readonly string[] | undefined;
+  /** The groups that a refusal holds. Only a start shows a call that no text has, and a word is meant for one. */
+  readonly refused?: readonly string[] | undefined;
   /** Of a rollback. */
   readonly restored?: ClusterDocument | undefined;
 }
@@ -106,13 +106,13 @@ export interface Forced {
 function mayHideOrders(
   { name }: GroupSpec,
   member: MemberSpec,
-  { states, failing, withGuests }: Forced,
+  { states, refused = [], withGuests }: Forced,
 ): boolean {
   const answersByStop =
     member.type === "unit"
       ? states.flatMap((each) => each.get(member.unit) ?? []).flatMap(endingByStop).length > 0
       : member.type === "resource" && givesOwnOrders(member);
-  return answersByStop && (failing?.includes(name) === true || withGuests?.includes(member) === true);
+  return answersByStop && (refused.join() === name || withGuests?.includes(member) === true);
 }
 
 const byName = (document: ClusterDocument | null | undefined) =>

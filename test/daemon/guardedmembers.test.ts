@@ -212,10 +212,10 @@ test("G14: a restart policy is refused also as an edit of an agent's parameters"
   assert.deepEqual([await isTakenAfter(current), await isTakenAfter(documentOf(yaml))], [false, true]);
 });
 
-test("G14: --force allows a script's hidden orders only in a failing group, and only with hard proofs", async () => {
-  async function isJudged(proofs: string, failing: readonly string[] | null): Promise<boolean> {
+test("G14: --force allows a script's hidden orders only in the one refused group, with hard proofs", async () => {
+  async function isJudged(proofs: string, refused: readonly string[] | null): Promise<boolean> {
     const listed = applied("{lsb: app}", proofs, null);
-    const verdict = await withAllowedWork(listed, null, failing && { states: [], failing });
+    const verdict = await withAllowedWork(listed, null, refused && { states: [], refused });
     assert.ok(verdict.ok);
     return mayNotOrder(verdict.document.groups[0]!, "app");
   }
@@ -224,11 +224,12 @@ test("G14: --force allows a script's hidden orders only in a failing group, and 
     [
       await isJudged("proofs: hard", null),
       await isJudged("proofs: hard", []),
+      await isJudged("proofs: hard", [name, "other"]),
       await isJudged("proofs: hard", [name]),
     ],
-    [true, true, false],
+    [true, true, true, false],
   );
-  const soft = await withAllowedWork(applied("{lsb: app}", "", null), null, { states: [], failing: [name] });
+  const soft = await withAllowedWork(applied("{lsb: app}", "", null), null, { states: [], refused: [name] });
   assert.equal(soft.ok && soft.document.groups[0]!.allowed, undefined);
 });
 
@@ -238,7 +239,7 @@ test("G14: --force allows the hidden orders of a part without a process too", as
     const state = { parts: new Map([["prepare.service", part]]), unleasedCalls: [] } as unknown as UnitState;
     const forced = {
       states: [new Map([["app.service", state]])],
-      failing: [listed.document.groups[0]!.name],
+      refused: [listed.document.groups[0]!.name],
     };
     const verdict = await withAllowedWork(listed, null, forced);
     assert.ok(verdict.ok);

@@ -256,7 +256,7 @@ test("G14: a failing stop names the refusal, and no retry lifts that before the 
   assert.deepEqual(world.lease().refusedOn, [SELF]);
 });
 
-test("G14: during that maintenance, only a revision that allows the orders lifts the refusal", () => {
+test("G14: during that maintenance, neither a retry nor a revision lifts the refusal", () => {
   function isHeldAfter(word: (world: World) => void): boolean {
     const world = refusedUnderMaintenance();
     word(world);
@@ -272,6 +272,6 @@ test("G14: during that maintenance, only a revision that allows the orders lifts
       isHeldAfter((world) => world.configure(withServer({ command: ["corrected"] }))),
       isHeldAfter((world) => world.configure({ ...withServer(), allowed: ["units for server"] })),
     ],
-    [true, true, false],
+    [true, true, true],
   );
 });

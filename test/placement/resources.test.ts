@@ -510,6 +510,10 @@ test("G14: a refusal holds the group until an operator forgives it or its member
   const refusalOf = async (groups: readonly GroupSpec[]) =>
     (await forcibleIn(world.ledger, { ...document, groups }, async () => new Map())).refusals.join();
   assert.equal(await refusalOf(document.groups), "");
-  for (const groups of [[renamed], [], [...document.groups, renamed]])
+  for (const groups of [
+    [renamed],
+    [],
+    [...document.groups, { ...running("old").groups[0]!, name: renamed.name }],
+  ])
     assert.match(await refusalOf(groups), /has refused a member of web.*add --force/);
 });
