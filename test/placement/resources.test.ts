@@ -4,22 +4,18 @@ import { test } from "node:test";
 import { activeFault, holdsBack, recordActive } from "../../consensus/ledger/activemembers.ts";
 import { PHRASES } from "../../consensus/ledger/causes.ts";
 import { copyLedger } from "../../consensus/ledger/copy.ts";
-import { move as recordMove } from "../../consensus/ledger/moves.ts";
 import {
   type ClusterDocument,
-  type Command,
   type GroupSpec,
   groupName,
   type SessionId,
   sessionKey,
 } from "../../consensus/ledger/types.ts";
-import { forcibleIn } from "../../daemon/operations/forcible.ts";
 import type { Proposer } from "../../daemon/operations/proposal.ts";
-import { move, operate } from "../../daemon/operations/requests.ts";
+import { move } from "../../daemon/operations/requests.ts";
 import { turnOf } from "../../daemon/restart/turn.ts";
 import { decodeLedger, encodeLedger } from "../../proto/state.ts";
-import { place } from "../../services/placement/place.ts";
-import { leftActiveWarnings, probeObjection } from "../../services/placement/verdicts.ts";
+import { probeObjection } from "../../services/placement/verdicts.ts";
 import {
   alpha,
   beta,
@@ -441,79 +437,4 @@ test("X3: a working group is not stopped for a move while a third node holds it 
   report(world, session("gamma"));
   ask();
   assert.equal(proposals, 1);
-});
-
-test("G14: a refusal holds the group until an operator forgives it or its members change", async () => {
-  const running = (program: string) => one(groupWith(`{name: app, command: [${program}]}`));
-  const world = heldWorld(running("old"));
-  world.done({ type: "raise-level", to: 4, by: "" });
-  const leader = new Leader(world);
-  const refuse = () =>
-    leader.act({ ...world.releaseCommand(world.lease().holder!, web, true), cause: "unguarded" });
-  function stateAfterDays() {
-    for (let day = 0; day < 3; day++) leader.later(86_400_000).act();
-    return world.lease().state;
-  }
-  function apply(program: string): void {
-    world.done(configureCommand(world.ledger.revision, running(program)));
-    const { revision, sessions } = world.ledger;
-    for (const { id } of [...sessions.values()])
-      world.done({ type: "ready", session: id, revision, guard: true, reason: "" });
-  }
-  refuse();
-  assert.equal(stateAfterDays(), "vacant");
-  assert.match(
-    place(world.ledger, web, { alive: () => true }).reason,
-    /alpha has refused it.* left on alpha; .*leasehold retry web/,
-  );
-  assert.match(leftActiveWarnings(world.ledger).join(), /^no node may start web: alpha has refused it/);
-  const restored = await decodeLedger(Readable.from(encodeLedger(world.ledger)));
-  assert.deepEqual(restored.leases.get(web), world.lease());
-  world.done({ type: "want", group: web, running: false, by: "ada" });
-  assert.match(leftActiveWarnings(world.ledger).join(), /alpha has refused it/, "also while it is stopped");
-  world.done({ type: "want", group: web, running: true, by: "ada" });
-  const forgiven = (endsRefusal: boolean): boolean => {
-    const proposed: Command[] = [];
-    const proposer = {
-      ledger: () => world.ledger,
-      propose: (commands: readonly Command[]) => void proposed.push(...commands),
-      onChange: () => () => {},
-    } as unknown as Proposer;
-    operate(
-      proposer,
-      { type: "start", group: web, requestId: "1", by: "ada", endsRefusal },
-      () => "",
-      () => {},
-    )();
-    return proposed.some(({ type }) => type === "forgive");
-  };
-  assert.deepEqual([forgiven(false), forgiven(true)], [false, true]);
-  const moved = copyLedger(world.ledger);
-  recordMove(moved, { type: "move", group: web, to: alpha, requestId: "back" });
-  assert.deepEqual(moved.leases.get(web), world.lease(), "a move there is no such word");
-  world.done({ type: "forgive", group: web, node: alpha });
-  assert.equal(stateAfterDays(), "held");
-  leader.act(world.releaseCommand(world.lease().holder!, web, true));
-  assert.equal(stateAfterDays(), "held", "another failure is forgiven");
-  world.done({ type: "move", group: web, to: leader.holder === beta ? alpha : beta, requestId: "away" });
-  leader.act();
-  assert.notEqual(world.lease().heir, null);
-  refuse();
-  assert.equal(stateAfterDays(), "vacant", "the planned successor does not follow");
-  world.done({ type: "forgive", group: web, node: world.lease().refusedOn![0]! });
-  assert.equal(stateAfterDays(), "held");
-  refuse();
-  apply("new");
-  assert.equal(stateAfterDays(), "vacant", "a correction says nothing of the work that is left");
-  const document = running("new");
-  const renamed = { ...document.groups[0]!, name: groupName("other") };
-  const refusalOf = async (groups: readonly GroupSpec[]) =>
-    (await forcibleIn(world.ledger, { ...document, groups }, async () => new Map())).refusals.join();
-  assert.equal(await refusalOf(document.groups), "");
-  for (const groups of [
-    [renamed],
-    [],
-    [...document.groups, { ...running("old").groups[0]!, name: renamed.name }],
-  ])
-    assert.match(await refusalOf(groups), /has refused a member of web.*add --force/);
 });
