@@ -526,3 +526,18 @@ test("X11: a disk or image in a spelling that no node reserves is not mounted", 
     await assert.rejects(start(member), new RegExp(`is one here; write filesystem: ${plain}$`));
   }
 });
+
+test("X11: nor does a start succeed whose helper has found a disk by an option", async (t) => {
+  const device = await newDisk("optional");
+  mkdirSync(`${folder}/helpers`);
+  writeFileSync(`${folder}/helpers/mount.byoption`, `#!/bin/sh\nexec mount -i "\${4##*disk=}" "$2"\n`, {
+    mode: 0o755,
+  });
+  await sh(`mount -t overlay -o lowerdir=${folder}/helpers:/usr/sbin helpers /usr/sbin`);
+  t.after(() => sh("umount --lazy /usr/sbin"));
+  const parameters = { at: `${folder}/optional`, type: "byoption", options: `disk=${device}` };
+  const member = resource("optional.data", "filesystem", "pool", parameters);
+  await assert.rejects(start(member), new RegExp(`is one here; write filesystem: ${device}$`));
+  await stop(member);
+  assert.equal(await sh(`findmnt -rno TARGET --source ${device} || :`), "");
+});
