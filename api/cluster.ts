@@ -18,7 +18,7 @@ import { CLUSTER, type Method } from "./methods.ts";
 import type { ClusterView, OperatorRequest, Remote } from "./port.ts";
 import { HIDDEN } from "./rights.ts";
 import type { StatusFeed } from "./statusfeed.ts";
-import { checkName, checkRevision, checkText, invalid } from "./validation.ts";
+import { checkName, checkRevision, checkText, checkToken, invalid } from "./validation.ts";
 
 /** One for each path. */
 const ADDRESSES_MAX = 16;
@@ -53,7 +53,7 @@ export function clusterService(
     (request: GroupWish): OperatorRequest => ({
       type,
       group: checkName(request.group, "the name of the group"),
-      ...(request.endsRefusal && { endsRefusal: true }),
+      ...(request.endsRefusalOf && { endsRefusalOf: checkToken(request.endsRefusalOf, "Status") }),
       ...common(request),
     });
 

@@ -4,15 +4,13 @@ import { asBytes, bidirectional, type CallContext, streaming, unary } from "./ca
 import { callStreams, type LeaseCalls } from "./callstream.ts";
 import { LEASES, type Method } from "./methods.ts";
 import type { LeaseView } from "./port.ts";
-import { checkName, checkText, invalid } from "./validation.ts";
+import { checkName, checkText, checkToken, invalid } from "./validation.ts";
 
 /** Bounds of what an application may ask for, milliseconds. */
 const TTL_MIN_MS = 1_000;
 const TTL_MAX_MS = 24 * 3_600_000;
 const WAIT_MAX_MS = 24 * 3_600_000;
 const OWNER_MIN = 8;
-/** The log cannot hold a greater token, and a store that fails to write ends its daemon (D2). */
-const TOKEN_MAX = 2n ** 63n - 1n;
 /** Enough for the initial list of all leases and the changes during its transfer. */
 const STATES_UNREAD_MAX = 65_536;
 /** Unanswered keep-alives on one stream. */
@@ -32,11 +30,6 @@ function checkOwned(request: { readonly name: string; readonly owner: string }):
   }
 }
 
-function checkToken({ token }: { readonly token: string }): void {
-  if (!/^[0-9]{1,19}$/.test(token) || BigInt(token) > TOKEN_MAX)
-    throw invalid("the token must be the decimal number that Acquire answered");
-}
-
 export function leasesService(context: CallContext, view: LeaseView) {
   const { shares } = context;
   const checked: LeaseCalls = {
@@ -52,12 +45,12 @@ export function leasesService(context: CallContext, view: LeaseView) {
     },
     keepAlive: (request, party) => {
       checkOwned(request);
-      checkToken(request);
+      checkToken(request.token, "Acquire");
       return shares.keepAlive.during(party, () => view.keepAlive(request));
     },
     release: (request, party) => {
       checkOwned(request);
-      checkToken(request);
+      checkToken(request.token, "Acquire");
       return shares.release.during(party, () => view.release(request));
     },
   };

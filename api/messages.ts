@@ -214,8 +214,8 @@ export interface GroupWish {
   readonly group: string;
   readonly requestId: string;
   readonly by: string;
-  /** Only for a start: the operator's word that a refused member has left no work (G14). */
-  readonly endsRefusal?: boolean;
+  /** Only for a start: the operator's word that a refused member has left no work up to this token (G14). */
+  readonly endsRefusalOf?: string;
 }
 export interface ChangeNodesRequest {
   readonly action: "add" | "remove" | "promote" | "demote" | "replace" | "readmit" | "address";

@@ -41,7 +41,7 @@ import type {
 export type OperatorRequest = { readonly requestId: string; readonly by: string } & (
   | { readonly type: "standby" | "online"; readonly node: string }
   | { readonly type: "restart"; readonly node: string; readonly unattended?: boolean }
-  | { readonly type: "stop" | "start"; readonly group: string; readonly endsRefusal?: boolean }
+  | { readonly type: "stop" | "start"; readonly group: string; readonly endsRefusalOf?: string }
   | { readonly type: "maintain"; readonly group: string | null; readonly on: boolean }
 );
 

@@ -58,7 +58,7 @@ const ON_NODES: readonly [NodeCall, string][] = [
 ];
 const ON_GROUPS: readonly [GroupCall, string][] = [
   ["stop", "stop a group, and keep it stopped"],
-  ["start", "start a group, clear its failures and refusals, and wait until it runs"],
+  ["start", "start a group, clear its failures, and wait until it runs"],
 ];
 
 export function addOperations(program: Command): void {
@@ -98,7 +98,10 @@ export function addOperations(program: Command): void {
           const text = `${group} was stopped by ${known.stopped}, and stays so until: leasehold start ${group}`;
           throw new LeaseholdError("refused", text);
         }
-        return cluster.start({ ...request, endsRefusal: true }, listener);
+        // A group that is held may yet be refused under the token that it has now.
+        const isHeld = known !== undefined && known.state !== "vacant" && known.token !== "0";
+        const endsRefusalOf = `${BigInt(known?.token ?? 0) - (isHeld ? 1n : 0n)}`;
+        return cluster.start({ ...request, endsRefusalOf }, listener);
       });
     },
   );

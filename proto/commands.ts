@@ -189,7 +189,13 @@ function leaseCommandToWire(c: LeaseCommand): leasehold.v1.LedgerCommand.$Proper
     case "cancel-move":
       return { cancelMove: { group: about, requestId: c.requestId, reason: c.reason } };
     case "forgive":
-      return { forgive: { group: about, node: name(c.node, "a forgiven node") } };
+      return {
+        forgive: {
+          group: about,
+          node: name(c.node, "a forgiven node"),
+          ...(c.token && { token: tokenToWire(c.token) }),
+        },
+      };
     default:
       return refuse(`a command of type "${(c as { type?: unknown }).type}" is unknown`);
   }
@@ -336,12 +342,15 @@ function leaseCommandFromWire(wire: leasehold.v1.LedgerCommand): Command {
       const { requestId, reason } = body(wire.cancelMove);
       return { type: "cancel-move", group: group(body(wire.cancelMove).group), requestId, reason };
     }
-    case "forgive":
+    case "forgive": {
+      const upTo = tokenFromWire(body(wire.forgive).token);
       return {
         type: "forgive",
         group: group(body(wire.forgive).group),
         node: nodeId(name(body(wire.forgive).node, "a forgiven node")),
+        ...(upTo > 0n && { token: upTo }),
       };
+    }
     default:
       return refuse("a command is of no kind that this version knows");
   }

@@ -358,8 +358,11 @@ type Change =
   | ReadingCommand
   /** Puts a level in force that every node supports. `by` is empty if the leader did so after a day. */
   | { readonly type: "raise-level"; readonly to: number; readonly by: string }
-  /** A failed start or a service that kept failing on `node` no longer counts against it. */
-  | { readonly type: "forgive"; readonly group: GroupName; readonly node: NodeId };
+  /**
+   * A failed start or a service that kept failing on `node` no longer counts against it. Nor does a refusal up to
+   * `token`, which only an operator gives (G14).
+   */
+  | { readonly type: "forgive"; readonly group: GroupName; readonly node: NodeId; readonly token?: Token };
 
 /** The holder's message to its planned successor that it has stopped the group (S2). */
 export interface Handoff {

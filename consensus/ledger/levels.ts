@@ -81,6 +81,8 @@ export function levelNeeded(command: Command): number {
       if (command.leaving) return LEAVING_FROM;
       if ((command.asked ?? command.answered ?? command.disks) !== undefined) return ROUNDS_FROM;
       return command.unfit?.some(({ cause }) => cause !== undefined) ? CAUSES_FROM : FIRST_LEVEL;
+    case "forgive":
+      return command.token === undefined ? FIRST_LEVEL : CAUSES_FROM;
     case "release":
       return command.cause === undefined ? FIRST_LEVEL : CAUSES_FROM;
     case "report":

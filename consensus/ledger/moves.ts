@@ -86,6 +86,11 @@ export function forgive(ledger: Ledger, command: CommandOf<"forgive">): LedgerEv
     const detail = `${node} has refused a member of ${group}. Repeat this once that node has stopped the group.`;
     return refuse(command, "not-ready", detail);
   }
+  // A request may be repeated long after the operator has looked.
+  if (lease.refusedOn?.includes(node) && (lease.failures.get(node) ?? 0n) > (command.token ?? 0n)) {
+    const detail = `${node} has refused a member of ${group} since this request was made. See \`leasehold status\`.`;
+    return refuse(command, "stale-token", detail);
+  }
   const failures = new Map(lease.failures);
   if (!failures.delete(node)) {
     return refuse(command, "duplicate", `No failure of ${group} on ${node} is remembered.`);

@@ -5,14 +5,7 @@ import { activeFault } from "../../consensus/ledger/activemembers.ts";
 import { allowedTo, GUESTS, ORDERS } from "../../consensus/ledger/allowances.ts";
 import { weakenedBy } from "../../consensus/ledger/outlets.ts";
 import { groupSpecOf } from "../../consensus/ledger/query.ts";
-import type {
-  ClusterDocument,
-  GroupName,
-  GroupSpec,
-  Lease,
-  Ledger,
-  MemberSpec,
-} from "../../consensus/ledger/types.ts";
+import type { ClusterDocument, GroupName, Lease, Ledger, MemberSpec } from "../../consensus/ledger/types.ts";
 import type { PeerCalls } from "../../consensus/transport/calls.ts";
 import {
   describePausable,
@@ -67,19 +60,17 @@ export function refusedGroups({ leases, stopped }: Ledger): GroupName[] {
   return all.length === 1 ? all : all.filter((group) => !stopped.has(group));
 }
 
-/** A refusal holds only its own group, so a service would get round it in another, also some revisions later (G14). */
+/** A refusal holds only its own group, and no name shows that another's new service is not the same (G14). */
 function refusalsEvadedBy(ledger: Ledger, { groups }: ClusterDocument): string[] {
-  const programsIn = (revision: Pick<Ledger, "document">, name: GroupName): string[] =>
-    groupSpecOf(revision, name)?.members.flatMap(programOf) ?? [];
+  const gainers = groups.filter(({ name, members }) => {
+    const own = groupSpecOf(ledger, name)?.members.flatMap(programOf) ?? [];
+    return members.flatMap(programOf).some((each) => !own.includes(each));
+  });
   return [...ledger.leases.values()].filter(isHeldByRefusal).flatMap(({ group, refusedOn = [] }) => {
-    const own = ledger.revisions.flatMap((revision) => programsIn(revision, group));
-    const takesOver = ({ name, members }: GroupSpec): boolean =>
-      name !== group &&
-      members
-        .flatMap(programOf)
-        .some((each) => own.includes(each) && !programsIn(ledger, name).includes(each));
-    if (groups.some(({ name }) => name === group) && !groups.some(takesOver)) return [];
-    return `${list(refusedOn)} has refused a member of ${group}, and another group would not wait for its work to end`;
+    const others = gainers.flatMap(({ name }) => (name === group ? [] : name));
+    if (groups.some(({ name }) => name === group) && others.length === 0) return [];
+    const whose = others.length === 0 ? "a later group" : `a new service of ${list(others)}`;
+    return `${list(refusedOn)} has refused a member of ${group}, and ${whose} would not wait for its work to end`;
   });
 }
 

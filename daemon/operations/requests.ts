@@ -8,7 +8,7 @@ import { nodeForFreeDisks, nodeMeantForDisks } from "../../consensus/ledger/free
 import { currentSession, groupSpecOf, isWitness } from "../../consensus/ledger/query.ts";
 import { longestStartAndStopOf } from "../../consensus/ledger/spec.ts";
 import { knownTies, tieAgainst } from "../../consensus/ledger/ties.ts";
-import { type GroupName, groupName, type Lease, type Ledger } from "../../consensus/ledger/types.ts";
+import { type GroupName, groupName, type Lease, type Ledger, token } from "../../consensus/ledger/types.ts";
 import { describeFailure, describeFailureHistory } from "../../services/placement/failures.ts";
 import { failedOn } from "../../services/placement/place.ts";
 import {
@@ -181,22 +181,20 @@ function stop(group: GroupName, by: string): OperationPlan<Stage> {
 
 /** Also clears the group's failures: an operator who starts it is assumed to have fixed their cause. */
 function start(
-  { group: name, by, endsRefusal }: Extract<PlainRequest, { type: "stop" | "start" }>,
+  { group: name, by, endsRefusalOf }: Extract<PlainRequest, { type: "stop" | "start" }>,
   why: WhyNowhere,
   { leases }: Ledger,
 ): OperationPlan<Stage> {
   const group = groupName(name);
   const { failures, refusedOn = [] } = leases.get(group) ?? {};
   // A script may start a group unseen, so that says nothing of a refused member's work (G14).
-  const failed = [...(failures?.keys() ?? [])].filter((node) => endsRefusal || !refusedOn.includes(node));
-  const word =
-    endsRefusal && refusedOn.length > 0
-      ? `, by your word that no refused work is left on ${list(refusedOn)}`
-      : "";
+  const failed = [...(failures?.keys() ?? [])].filter((node) => endsRefusalOf || !refusedOn.includes(node));
+  const upTo = token(refusedOn.length > 0 ? BigInt(endsRefusalOf ?? 0) : 0n);
+  const word = upTo > 0n ? `, by your word that no refused work is left on ${list(refusedOn)}` : "";
   return {
     commands: [
       { type: "want", group, running: true, by },
-      ...failed.map((node) => ({ type: "forgive", group, node }) as const),
+      ...failed.map((node) => ({ type: "forgive", group, node, ...(upTo > 0n && { token: upTo }) }) as const),
     ],
     wanted: `${group} should run${word}`,
     look: (ledger) => {

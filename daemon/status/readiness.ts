@@ -24,7 +24,7 @@ import { lackedTimeout } from "../../fencing/watchdog.ts";
 import { nestedMounts } from "../../services/nestedmounts.ts";
 import { describeFailure } from "../../services/placement/failures.ts";
 import { fitnessOf } from "../../services/placement/place.ts";
-import { leftActiveWarnings } from "../../services/placement/verdicts.ts";
+import { barredNodeWarnings, leftActiveWarnings } from "../../services/placement/verdicts.ts";
 import { ownLoginAdvice } from "../fence/liars.ts";
 import { cablingAdvice, outletsNow, untriedWarnings } from "../fence/outlets.ts";
 import { hasSpentShotsAt } from "../fence/spentshots.ts";
@@ -96,6 +96,7 @@ export const fencingTroubles = ({ replica, selfFence, wallClock }: NodeParts): s
   ...(selfFence?.troubles() ?? []),
   ...proofWarnings(replica.ledger, wallClock()),
   ...leftActiveWarnings(replica.ledger),
+  ...barredNodeWarnings(replica.ledger),
   ...tieWarnings(replica.ledger),
   ...replica.shotWarnings,
 ];

@@ -20,7 +20,7 @@ export const api = {
   RotateKeysRequest: [[1,"requestId","string"], [2,"by","string"]],
   FinishUpgradeRequest: [[1,"requestId","string"], [2,"by","string"]],
   NodeWish: [[1,"node","string"], [2,"requestId","string"], [3,"by","string"], [4,"unattended","bool"]],
-  GroupWish: [[1,"group","string"], [2,"requestId","string"], [3,"by","string"], [4,"endsRefusal","bool"]],
+  GroupWish: [[1,"group","string"], [2,"requestId","string"], [3,"by","string"], [4,"endsRefusalOf","string"]],
   ChangeNodesRequest: [[1,"action","string"], [2,"node","string"], [3,"addresses","string",1], [4,"other","string"], [5,"learner","bool"], [6,"requestId","string"], [7,"by","string"], [20,"witness","bool"]],
   MaintainRequest: [[1,"group","string"], [2,"on","bool"], [3,"by","string"]],
   Progress: [[1,"requestId","string"], [2,"stage","string"], [3,"text","string"], [4,"done","bool"], [5,"ok","bool"]],

@@ -2331,7 +2331,7 @@ export const leasehold = $root.leasehold = (() => {
             GroupWish.prototype.group = "";
             GroupWish.prototype.requestId = "";
             GroupWish.prototype.by = "";
-            GroupWish.prototype.endsRefusal = false;
+            GroupWish.prototype.endsRefusalOf = "";
 
             GroupWish.encode = function (message, writer, _depth) {
                 if (!writer)
@@ -2346,8 +2346,8 @@ export const leasehold = $root.leasehold = (() => {
                     writer.uint32(18).string(message.requestId);
                 if (message.by != null && $Object.hasOwnProperty.call(message, "by") && message.by !== "")
                     writer.uint32(26).string(message.by);
-                if (message.endsRefusal != null && $Object.hasOwnProperty.call(message, "endsRefusal") && message.endsRefusal !== false)
-                    writer.uint32(32).bool(message.endsRefusal);
+                if (message.endsRefusalOf != null && $Object.hasOwnProperty.call(message, "endsRefusalOf") && message.endsRefusalOf !== "")
+                    writer.uint32(34).string(message.endsRefusalOf);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -2409,12 +2409,12 @@ export const leasehold = $root.leasehold = (() => {
                             continue;
                         }
                     case 4: {
-                            if (wireType !== 0)
+                            if (wireType !== 2)
                                 break;
-                            if (value = reader.bool())
-                                message.endsRefusal = value;
+                            if ((value = reader.stringVerify()).length)
+                                message.endsRefusalOf = value;
                             else
-                                delete message.endsRefusal;
+                                delete message.endsRefusalOf;
                             continue;
                         }
                     }

@@ -4586,6 +4586,9 @@ export namespace leasehold {
                 /** Forgive node. */
                 node: string;
 
+                /** Forgive token. */
+                token: Long;
+
                 /**
                  * Creates a new Forgive instance using the specified properties.
                  * @param [properties] Properties to set
@@ -4644,6 +4647,9 @@ export namespace leasehold {
 
                     /** Forgive node */
                     node?: string;
+
+                    /** Forgive token */
+                    token?: Long;
 
                     /** Unknown fields preserved while decoding when enabled */
                     $unknowns?: Uint8Array[];

@@ -13485,6 +13485,7 @@ export const leasehold = $root.leasehold = (() => {
                  * @typedef {Object} leasehold.v1.LedgerCommand.Forgive.$Properties
                  * @property {string} [group] Forgive group
                  * @property {string} [node] Forgive node
+                 * @property {Long} [token] Forgive token
                  * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
                  */
 
@@ -13533,6 +13534,14 @@ export const leasehold = $root.leasehold = (() => {
                 Forgive.prototype.node = "";
 
                 /**
+                 * Forgive token.
+                 * @member {Long} token
+                 * @memberof leasehold.v1.LedgerCommand.Forgive
+                 * @instance
+                 */
+                Forgive.prototype.token = $util.Long ? $util.Long.fromBits(0,0,true) : 0;
+
+                /**
                  * Creates a new Forgive instance using the specified properties.
                  * @function create
                  * @memberof leasehold.v1.LedgerCommand.Forgive
@@ -13568,6 +13577,8 @@ export const leasehold = $root.leasehold = (() => {
                         writer.uint32(/* id 1, wireType 2 =*/10).string(message.group);
                     if (message.node != null && $Object.hasOwnProperty.call(message, "node") && message.node !== "")
                         writer.uint32(/* id 2, wireType 2 =*/18).string(message.node);
+                    if (message.token != null && $Object.hasOwnProperty.call(message, "token") && (typeof message.token === "object" ? message.token.low || message.token.high : message.token !== 0))
+                        writer.uint32(/* id 3, wireType 0 =*/24).uint64(message.token);
                     if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                         for (let i = 0; i < message.$unknowns.length; ++i)
                             writer.raw(message.$unknowns[i]);
@@ -13630,6 +13641,15 @@ export const leasehold = $root.leasehold = (() => {
                                     delete message.node;
                                 continue;
                             }
+                        case 3: {
+                                if (wireType !== 0)
+                                    break;
+                                if (typeof (value = reader.uint64()) === "object" ? value.low || value.high : value !== 0)
+                                    message.token = value;
+                                else
+                                    delete message.token;
+                                continue;
+                            }
                         }
                         reader.skipType(wireType, _depth, tag);
                         if (!reader.discardUnknown) {
@@ -13671,6 +13691,16 @@ export const leasehold = $root.leasehold = (() => {
                     if (object.node != null)
                         if (typeof object.node !== "string" || object.node.length)
                             message.node = $String(object.node);
+                    if (object.token != null)
+                        if (typeof object.token === "object" ? object.token.low || object.token.high : $Number(object.token) !== 0)
+                            if ($util.Long)
+                                message.token = $util.Long.fromValue(object.token, true);
+                            else if (typeof object.token === "string")
+                                message.token = $parseInt(object.token, 10);
+                            else if (typeof object.token === "number")
+                                message.token = object.token;
+                            else if (typeof object.token === "object")
+                                message.token = new $util.LongBits(object.token.low >>> 0, object.token.high >>> 0).toNumber(true);
                     return message;
                 };
 
@@ -13694,11 +13724,23 @@ export const leasehold = $root.leasehold = (() => {
                     if (options.defaults) {
                         object.group = "";
                         object.node = "";
+                        if ($util.Long) {
+                            let long = new $util.Long(0, 0, true);
+                            object.token = options.longs === $String ? long.toString() : options.longs === $Number ? long.toNumber() : typeof $BigInt !== "undefined" && options.longs === $BigInt ? long.toBigInt() : long;
+                        } else
+                            object.token = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
                     }
                     if (message.group != null && $Object.hasOwnProperty.call(message, "group"))
                         object.group = message.group;
                     if (message.node != null && $Object.hasOwnProperty.call(message, "node"))
                         object.node = message.node;
+                    if (message.token != null && $Object.hasOwnProperty.call(message, "token"))
+                        if (typeof $BigInt !== "undefined" && options.longs === $BigInt)
+                            object.token = typeof message.token === "number" ? $BigInt(message.token) : $util.Long.fromBits(message.token.low >>> 0, message.token.high >>> 0, true).toBigInt();
+                        else if (typeof message.token === "number")
+                            object.token = options.longs === $String ? $String(message.token) : message.token;
+                        else
+                            object.token = options.longs === $String ? $util.Long.prototype.toString.call(message.token) : options.longs === $Number ? new $util.LongBits(message.token.low >>> 0, message.token.high >>> 0).toNumber(true) : message.token;
                     return object;
                 };
 

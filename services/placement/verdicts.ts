@@ -176,6 +176,17 @@ export function probeObjection(
     : `waits until ${free.node} has reserved the disks again, and found them unused`;
 }
 
+/** The nodes whose refusal no longer holds the group, as after a fence. */
+export const barredNodeWarnings = ({ leases }: Ledger): string[] =>
+  [...leases.values()].flatMap((lease) => {
+    const { group, holder, refusedOn = [] } = lease;
+    const barred = whyHeldByRefusal(lease) === null ? refusedOn.filter((node) => node !== holder?.node) : [];
+    return barred.map(
+      (node) =>
+        `${node} has refused a member of ${group}, and does not take it until: leasehold retry ${group}`,
+    );
+  });
+
 /** What keeps a group from every node. The status shows any other reason beside its node. */
 export function leftActiveWarnings(ledger: Ledger): string[] {
   const { nodes = [], groups = [] } = ledger.document ?? {};

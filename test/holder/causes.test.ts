@@ -249,10 +249,10 @@ for (const [when, refused] of [
 test("G14: a failing stop names the refusal, and no retry lifts that before the group has stopped", () => {
   const world = refusedWithFailingStop();
   assert.match(String(world.lease().report?.reason), /not stopped.*its order/);
-  world.commit({ type: "forgive", group, node: SELF });
+  world.commit({ type: "forgive", group, node: SELF, token: world.lease().token });
   world.pass(2 * TTL, false);
   world.expire();
-  world.commit({ type: "forgive", group, node: SELF });
+  world.commit({ type: "forgive", group, node: SELF, token: world.lease().token });
   assert.deepEqual(world.lease().refusedOn, [SELF]);
 });
 
@@ -268,7 +268,9 @@ test("G14: during that maintenance, neither a retry nor a revision lifts the ref
   }
   assert.deepEqual(
     [
-      isHeldAfter((world) => world.commit({ type: "forgive", group, node: SELF })),
+      isHeldAfter((world) =>
+        world.commit({ type: "forgive", group, node: SELF, token: world.lease().token }),
+      ),
       isHeldAfter((world) => world.configure(withServer({ command: ["corrected"] }))),
       isHeldAfter((world) => world.configure({ ...withServer(), allowed: ["units for server"] })),
     ],

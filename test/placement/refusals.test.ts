@@ -9,7 +9,7 @@ import type { Proposer } from "../../daemon/operations/proposal.ts";
 import { operate } from "../../daemon/operations/requests.ts";
 import { decodeLedger, encodeLedger } from "../../proto/state.ts";
 import { place } from "../../services/placement/place.ts";
-import { leftActiveWarnings } from "../../services/placement/verdicts.ts";
+import { barredNodeWarnings, leftActiveWarnings } from "../../services/placement/verdicts.ts";
 import { alpha, beta, configureCommand, session, World, web } from "../ledger/world.ts";
 import { groupWith } from "../services/resources/documents.ts";
 import { Leader, one } from "./leader.ts";
@@ -36,15 +36,22 @@ function cluster(more: Partial<GroupSpec> = {}) {
   return {
     world,
     leader,
-    refuse: () => leader.act({ ...world.releaseCommand(session("alpha"), web, true), cause: "unguarded" }),
+    refuse: () =>
+      leader.act({ ...world.releaseCommand(world.lease().holder!, web, true), cause: "unguarded" }),
     warnings: () => leftActiveWarnings(world.ledger).join(),
     stateAfterDays() {
       for (let day = 0; day < 3; day++) leader.later(86_400_000).act();
       return world.lease().state;
     },
-    ask(type: "start" | "stop", endsRefusal = false): Progress | undefined {
+    ask(type: "start" | "stop", endsRefusalOf = ""): Progress | undefined {
       const said: Progress[] = [];
-      const request = { type, group: web, requestId: "1", by: "ada", endsRefusal };
+      const request = {
+        type,
+        group: web,
+        requestId: "1",
+        by: "ada",
+        ...(endsRefusalOf && { endsRefusalOf }),
+      };
       operate(
         proposer,
         request,
@@ -81,8 +88,20 @@ test("G14: retry ends a refusal, and start or move does not", () => {
   ask("start");
   world.refused({ type: "move", group: web, to: alpha, requestId: "back" }, "not-ready");
   assert.equal(stateAfterDays(), "vacant");
-  ask("start", true);
+  ask("start", `${world.lease().token}`);
   assert.equal(stateAfterDays(), "held");
+});
+
+test("G14: a retry that is repeated ends no later refusal", () => {
+  const { world, refuse, ask, stateAfterDays } = cluster();
+  refuse();
+  const seen = `${world.lease().token}`;
+  ask("start", seen);
+  assert.equal(stateAfterDays(), "held");
+  refuse();
+  assert.match(String(ask("start", seen)?.text), /has refused a member of web since this request was made/);
+  world.refused({ type: "forgive", group: web, node: world.lease().refusedOn![0]! }, "stale-token");
+  assert.equal(stateAfterDays(), "vacant");
 });
 
 test("G14: stop does not call a group with a refusal stopped, and status goes on warning", () => {
@@ -94,12 +113,26 @@ test("G14: stop does not call a group with a refusal stopped, and status goes on
   assert.match(warnings(), /alpha has refused it/);
 });
 
-test("G14: status names a refusal whose node was lost before it had stopped the group", () => {
-  const { world, warnings } = cluster({ proofs: "hard", accepts: ["released", "fenced"] });
+test("G14: status names a refusal whose node was lost, until a retry after its fence", () => {
+  const { world, warnings, ask } = cluster({ proofs: "hard", accepts: ["released", "fenced"] });
   const said = { session: session("alpha"), token: world.lease().token, reason: "" };
   world.done({ type: "report", group: web, ...said, state: "stopping", cause: "refused" });
   world.expire(said.session);
   assert.match(warnings(), /^alpha has refused a member of web, and has yet to stop it/);
+  assert.deepEqual(barredNodeWarnings(world.ledger), []);
+  world.done({
+    type: "prove-stop",
+    node: alpha,
+    incarnation: said.session.incarnation,
+    kind: "fenced",
+    by: beta,
+    evidence: "off",
+    attempts: [],
+  });
+  world.give(session("beta"));
+  assert.match(barredNodeWarnings(world.ledger).join(), /^alpha has refused .*until: leasehold retry web$/);
+  ask("start", `${world.lease().token - 1n}`);
+  assert.deepEqual(barredNodeWarnings(world.ledger), []);
 });
 
 test("G14: a planned successor does not follow a refusal", () => {
@@ -122,6 +155,6 @@ test("G14: no revision ends a refusal, and one that gets round it needs --force"
   const refusalOf = async (groups: readonly GroupSpec[]) =>
     (await forcibleIn(world.ledger, { ...corrected, groups }, async () => new Map())).refusals.join();
   assert.equal(await refusalOf(corrected.groups), "");
-  for (const groups of [[renamed("new")], [], [...corrected.groups, renamed("old")]])
+  for (const groups of [[renamed("new")], [], [...corrected.groups, renamed("/usr/bin/old")]])
     assert.match(await refusalOf(groups), /has refused a member of web.*add --force/);
 });

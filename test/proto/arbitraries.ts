@@ -260,7 +260,15 @@ export const commands: {
     requestId: text,
     reason: text,
   }),
-  forgive: record({ type: fc.constant("forgive"), group: anyGroup, node: anyNode }),
+  forgive: fc.oneof(
+    record({ type: fc.constant("forgive"), group: anyGroup, node: anyNode }),
+    record({
+      type: fc.constant("forgive"),
+      group: anyGroup,
+      node: anyNode,
+      token: anyToken.filter((each) => each > 0n),
+    }),
+  ),
   "prove-stop": record({
     type: fc.constant("prove-stop"),
     node: anyNode,
