@@ -7,7 +7,7 @@ export const WAITS = /^(--(wait|pipe|pty|shell)|-[qrdG]*[PtS]\w*)$/;
 const OTHER_MACHINE = /^(--(host|machine|capsule)\b|-[HMC])/;
 /** The verbs of systemctl that wait for a start. */
 const STARTS =
-  /^((try-|cond|force-)?re(start|load)|start|(try-)?reload-or-(try-)?restart|isolate|(re)?enable)$/;
+  /^((try-|cond|force-)?re(start|load)|start|(try-)?reload-or-(try-)?restart|isolate|default|(re)?enable)$/;
 
 /** Adds to `PERL_ENDING`. `look_at_caller` follows the units that a client waits for. */
 export const PERL_CALLERS = String.raw`
@@ -50,6 +50,10 @@ sub user_behind {
     map { m{/(\d+)$} } glob('/run/systemd/users/*');
   return $known[0] // (get('/etc/passwd') =~ /^\Q$name\E:[^:]*:(\d+)/m)[0];
 }
+sub units_like {
+  my ($manager, $pattern) = @_;
+  return map { /invocation:(.*\.service)$/ } glob(runtime_of($manager) . "/units/invocation:$pattern");
+}
 my (%is_named, %first_seen, %called_at, %waiting_since);
 sub look_at_caller {
   my ($pid, $program, $is_last) = @_;
@@ -79,7 +83,10 @@ sub look_at_caller {
   my $since = $called_at{"$pid " . birth_of($pid)} //= monotonic_micros();
   # "enable" also takes the path of a unit's file.
   s{^\.*/(.*/)?}{} for $first =~ /enable$/ ? @rest : ();
-  my @named = map { /\.(service|target|mount|socket|timer|path)$/ ? $_ : "$_.service" } map { s/ /\\x20/gr } @rest;
+  @rest = ('default.target') if !$is_runner && $first eq 'default';
+  my $suffix = $first eq 'isolate' ? 'target' : 'service';
+  my @named = map { /\.(service|target|mount|socket|timer|path)$/ ? $_ : "$_.$suffix" }
+    map { /[*?[]/ ? units_like($manager, $_) : s/ /\\x20/gr } @rest;
   for my $unit ($is_runner ? unit_of_runner($pid, $manager, $awaits_end ? undef : $first) : @named) {
     my ($key, @found) = ("$manager $unit", $awaits_end ? 1 : 0, run_of($manager, $unit), $since);
     $waiting_since{$key} = $since / 1000;

@@ -67,6 +67,21 @@ test("G13: so does each task that its start waits for, however the call names it
   await machine.run(["systemctl", "disable", "shop.target", "setup"]);
 });
 
+test("G13: and a task that it asks for by a pattern, by isolate or as the default", async (t) => {
+  await install("task", "oneshot");
+  await machine.write(
+    "/etc/systemd/system/rest.target",
+    "[Unit]\nRequires=default.target\nWants=task.service\nAllowIsolate=yes\n",
+  );
+  await machine.run(["systemctl", "add-wants", "--runtime", "default.target", "task.service"]);
+  t.after(() => machine.run(["systemctl", "disable", "--runtime", "task"]));
+  for (const call of ["start --all 'tas?.serv*'", "isolate rest", "default"]) {
+    await startJob(`systemctl ${call}; true`, ["-pIgnoreOnIsolate=yes"]);
+    await endJob("USR2");
+    assert.equal(await works(), false, call);
+  }
+});
+
 test("a job's unit gets an orderly stop at a signal, and the time that the rest of a job has", async () => {
   const cleanup = "ExecStopPost=sh -c 'sleep 0.5; : >/run/cleaned'";
   await machine.write(
