@@ -54,6 +54,34 @@ export function namesToStart(call: readonly string[]): string[] {
   return call.slice(1).some(isOthers) ? [] : namesInOrder(call).filter((name) => !/(^|@)\.host$/.test(name));
 }
 
+const RESTARTS = /^((try-|cond)restart|force-reload|try-reload-or-restart|reload-or-try-restart|kill)$/;
+
+/** The units that a call would start if it had a start in place of that verb or method. Pure. */
+function namesOfOther(call: readonly string[], verb: RegExp, method: string): string[] {
+  if (namesToStart(call).length > 0) return [];
+  const asMethod = new RegExp(`(^|\\.)(?:${method})(Unit)?$`);
+  return namesToStart(call.map((word) => word.replace(verb, "start").replace(asMethod, "$1Start$2")));
+}
+
+/** Those that it restarts only if they run, as a kill does by `Restart=`. That pulls in what they want. Pure. */
+export const namesToRestart = (call: readonly string[]): string[] =>
+  namesOfOther(call, RESTARTS, "(?:ReloadOr)?TryRestart|Kill");
+
+export const namesToStop = (call: readonly string[]): string[] =>
+  namesOfOther(call, /^(stop|disable|mask)$/, "Stop");
+
+export const ENABLES = /^((re)?enable|preset|add-(wants|requires))$/;
+
+/** Those that it links to another unit, whose next start then pulls them in. Pure. */
+export function namesToLink(call: readonly string[]): string[] {
+  const names = namesOfOther(call, ENABLES, "EnableUnitFiles").map((name) => basename(name));
+  return call.some((word) => word.startsWith("add-")) ? names.slice(1) : names;
+}
+
+/** Whether it may lead systemd to a start that it does not ask for. Pure. */
+export const mayLeadToStart = (call: readonly string[]): boolean =>
+  [namesToRestart, namesToStop, namesToLink].some((namesOf) => namesOf(call).length > 0);
+
 export const makesUnit = ([program = ""]: readonly string[]): boolean => basename(program) === "systemd-run";
 
 /** Whether it may have the system's manager start a unit. Pure. */

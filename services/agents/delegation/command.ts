@@ -19,7 +19,14 @@ import { tagOf } from "../tags.ts";
 import { comesBack, containerStepsAmong, GUEST_PROGRAMS, RESTART_POLICY } from "../unguarded.ts";
 import { monotonicNow, type UnitState } from "../unit.ts";
 import { Aftermath, type Order } from "./aftermath.ts";
-import { isOrder, namesToStart, OF_PODMAN, unitsStartedBy, waitsForItsUnit } from "./askedunits.ts";
+import {
+  isOrder,
+  namesToRestart,
+  namesToStart,
+  OF_PODMAN,
+  unitsStartedBy,
+  waitsForItsUnit,
+} from "./askedunits.ts";
 import {
   type BegunUnit,
   connectionsOf,
@@ -85,7 +92,7 @@ const mayReturn = ({ unit, state }: BegunUnit, own: readonly BegunUnit[]): boole
 const startsLastingWork = (call: readonly string[]): boolean =>
   basename(call[0] ?? "") === "systemd-run"
     ? !waitsForItsUnit(call)
-    : namesToStart(call).length > 0 || launcherCalledBy(call) !== undefined;
+    : namesToStart(call).length + namesToRestart(call).length > 0 || launcherCalledBy(call) !== undefined;
 
 /** Where a resource's monitors run, until its stop does. */
 export interface Monitors {
@@ -264,6 +271,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
       watched.asked(namesToStart(call));
       add(text, lookForCall(watched, call, before, beganAt));
     }
+    if (namesToRestart(call).length > 0) add(text, lookForCall(watched, call, before, beganAt));
     if (isOrder(call)) follow({ words: call, pid, begunAt });
   };
   const youth = spec.type === "unit" ? startTimeout : 0;

@@ -12,7 +12,7 @@ import { bootNow } from "../../../network/kernel/clock.ts";
 import { hasSystemd, systemctl } from "../systemctl.ts";
 import { monotonicNow, reloadSystemd } from "../unit.ts";
 import { isOfBoot } from "../unitstate.ts";
-import { namesInOrder, namesToStart } from "./askedunits.ts";
+import { ENABLES, namesInOrder, namesToStart } from "./askedunits.ts";
 import { type Call, watchCalls } from "./calls.ts";
 import { newLinksIn, order, removeLinks, usersWithManager } from "./usermanager.ts";
 import { startedByManager } from "./userunits.ts";
@@ -28,7 +28,6 @@ const OF_SYSTEM = ["/usr/lib/systemd/system", "/lib/systemd/system"].concat(
 const OF_ALL_USERS = "/etc/systemd/user";
 const RUNLEVELS = [2, 3, 4, 5].map((level) => `/etc/rc${level}.d`);
 const OF_LINKS = /\.(wants|requires|upholds)$/;
-const ENABLES = /^((re)?enable|preset|add-(wants|requires))$/;
 const LOOK_MS: Millis = 100;
 /** A call has made its links by then, even if it still waits for its unit. */
 const CALL_MS: Millis = 30_000;

@@ -7,13 +7,21 @@ import { hasOwnGuard } from "../reserved.ts";
 import { hasSystemd, systemctl } from "../systemctl.ts";
 import { monotonicNow, plainStates, type UnitState } from "../unit.ts";
 import { isOfBoot, listProperty, property } from "../unitstate.ts";
-import { makesLastingUnit, namesToStart, unitsStartedBy } from "./askedunits.ts";
+import {
+  makesLastingUnit,
+  namesToLink,
+  namesToRestart,
+  namesToStart,
+  namesToStop,
+  unitsStartedBy,
+} from "./askedunits.ts";
 import { isHelper, isOfSystem } from "./begununits.ts";
 import { allLinks, disableSince, type Link } from "./enabledunits.ts";
 import { refuseLaunched } from "./launchedwork.ts";
 import { type Launcher, launcherAskedBy, launcherCalledBy, OF_USERS } from "./launchers.ts";
 import type { Request, Requester } from "./requests.ts";
-import { maySkipBoot, noteJobs, skippedBelow } from "./runhistory.ts";
+import { maySkipBoot, noteJobs } from "./runhistory.ts";
+import { skippedBelow } from "./skippedunits.ts";
 import { servicesOrderedBy } from "./supervised.ts";
 import { describeLaterUnleased, handOver, handOvers, type Unleased } from "./unleased.ts";
 import { isUsersOrder } from "./userunits.ts";
@@ -112,10 +120,31 @@ async function orderedAmong(names: readonly string[], { own, since }: Caller): P
   return ordered;
 }
 
-const orderOf = (unit: string): Unleased => ({
+/** Those that the call brings up by way of other units. */
+function orderedThrough(words: readonly string[], { own, since }: Caller): Promise<string[]> {
+  const started = namesToStart(words);
+  const restarted = words.some((word) => /restart/i.test(word)) ? started : [];
+  let links: Promise<Link[]> | undefined;
+  return skippedBelow(
+    { started, restarted: [...restarted, ...namesToRestart(words)], stopped: namesToStop(words) },
+    {
+      time: since,
+      isFree: (unit, state) => isFree(unit, state, own),
+      async isNewlyLinked(unit) {
+        links ??= allLinks(since);
+        const all = await links;
+        return (
+          all.some((link) => link.unit === unit && !link.lasts) && !(await startsAtEachBoot(unit, all, since))
+        );
+      },
+    },
+  );
+}
+
+const orderOf = (unit: string, isDirect = true): Unleased => ({
   name: unit,
   fault:
-    `it has systemd start ${unit}, which needs no lease. ` +
+    `${isDirect ? "it has" : "its call of another unit may have"} systemd start ${unit}, which needs no lease. ` +
     "Make that a member, or enable it without a condition if each node may run it",
   unless: ITS_STOP_ENDS_ALL,
 });
@@ -130,7 +159,7 @@ export async function ordersIn(steps: readonly string[], own: readonly string[])
   const ofNewUnits = handOvers(steps, ITS_STOP_ENDS_ALL).filter(({ name }) => name.startsWith("system"));
   if (steps.some((step) => launcherAskedBy(step)?.name === "run0"))
     ofNewUnits.push(handOver("run0", ITS_STOP_ENDS_ALL));
-  return [...units.map(orderOf), ...ofNewUnits].map((each) => ({ ...each, isOrder: true }));
+  return [...units.map((unit) => orderOf(unit)), ...ofNewUnits].map((each) => ({ ...each, isOrder: true }));
 }
 
 export interface Order {
@@ -167,15 +196,12 @@ async function hasLaunched(
 /** Null if the call is no order. A link that would hide it next time is removed. Throws if systemd does not answer. */
 export async function orderIn(call: Request, caller: Caller, member: Member): Promise<Order | null> {
   const { words } = call;
-  const names = namesToStart(words);
-  const named = await orderedAmong(names, caller);
-  const ordered =
-    named.length > 0
-      ? named
-      : await skippedBelow(names, caller.since, (unit, state) => isFree(unit, state, caller.own));
+  const named = await orderedAmong([...namesToStart(words), ...namesToLink(words)], caller);
+  const ordered = named.length > 0 ? named : await orderedThrough(words, caller);
   const units = ordered.filter((unit) => !isPattern(unit));
   await disableSince(units, caller.since).catch(() => []);
-  if (ordered[0] !== undefined) return { why: describeLaterUnleased(orderOf(ordered[0])), units };
+  if (ordered[0] !== undefined)
+    return { why: describeLaterUnleased(orderOf(ordered[0], named.length > 0)), units };
   const handedTo = (client: string): Order => ({
     why: describeLaterUnleased(handOver(client, ITS_STOP_ENDS_ALL)),
     units,

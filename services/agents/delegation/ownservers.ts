@@ -8,9 +8,16 @@ const unixSockets = (): string => attempt(() => readFileSync("/proc/net/unix", "
 const socketNamedBy = (request: string): string | undefined =>
   /tmux\s+(?:-\w+\s+|-f\s+\S+\s+)*?-[a-z\d]*[LS]\s*(\S+)/.exec(request)?.[1];
 
+/** The words after those are the program's that screen runs. Pure. */
+function optionsOfScreen(words: readonly string[]): string[] {
+  const hasValue = /^-(Logfile|[a-zA-Z]*[cehpStT]|[a-km-zA-Z]*s)$/;
+  const end = words.findIndex((word, i) => !word.startsWith("-") && !hasValue.test(words[i - 1] ?? ""));
+  return words.slice(0, end < 0 ? undefined : end);
+}
+
 /** The call as it would be without `variable`, its TMUX or STY, which names a server where no option does. Pure. */
 export function withServerOf(variable: string, [program = "", ...words]: readonly string[]): string[] {
-  const has = (option: RegExp): boolean => words.some((word) => option.test(word));
+  const has = (option: RegExp): boolean => optionsOfScreen(words).some((word) => option.test(word));
   if (basename(program) === "tmux" && socketNamedBy(["tmux", ...words].join(" ")) === undefined)
     return [program, "-S", variable.split(",")[0]!, ...words];
   if (basename(program) !== "screen" || has(/^-(l(s|ist)|wipe|v|[a-zA-Z]*[mSrxQ][a-zA-Z]*)$/))

@@ -15,6 +15,7 @@ import {
   armedAmong,
   isOrder,
   makesUnit,
+  mayLeadToStart,
   namesToStart,
   needsOf,
   reachOf,
@@ -241,7 +242,9 @@ export function watchRequests(
   });
   const open = new Set<Request>();
   const called = (call: Request): void => {
-    if (isRequest(call.words)) heard(call);
+    const { words, isOfUnit } = call;
+    if (isRequest(words)) heard(call);
+    else if (!isOfUnit && hasSystemd() && mayLeadToStart(words)) judge(call);
   };
   const ordered = new OrderedUnits(
     { runtimeDirectory, youth: ofUnits, heard: (call) => called({ ...call, isOfUnit: true }), warn },

@@ -1,8 +1,7 @@
 /** systemd does not tell a restart from a first start, so the node remembers since when each unit runs (G14). */
-import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { hasSystemd, systemctl } from "../systemctl.ts";
-import { monotonicNow, plainStates, type UnitState } from "../unit.ts";
+import { monotonicNow, type UnitState } from "../unit.ts";
 import { beginningOf, unitRuns } from "./begununits.ts";
 import { ask } from "./engines.ts";
 
@@ -29,7 +28,7 @@ const CONDITION = new RegExp(
 );
 
 /** Whether systemd may skip the unit as things stand. Nobody but systemd may run an `ExecCondition=`. */
-async function wouldSkip(unit: string): Promise<boolean> {
+export async function wouldSkip(unit: string): Promise<boolean> {
   const text = await systemctl(["cat", "--", unit]).catch(() => "");
   if (!CONDITION.test(text)) return false;
   if (/^\s*ExecCondition\s*=[ \t]*\S/m.test(text)) return true;
@@ -62,10 +61,6 @@ export async function noteJobs(): Promise<void> {
 const wasQueued = (unit: string, time: Millis): boolean =>
   queues.findLast(({ at }) => at <= time + 2 && at > time - QUEUE_MS)?.units.includes(unit) === true;
 
-/** A call may be judged before systemd has run its jobs. */
-const JOBS_MS: Millis = 1000;
-const JOB_LOOKS = 4;
-
 /** Of an enabled unit: it was down at that time, and a member may have made its condition true. */
 export async function maySkipBoot(unit: string, state: UnitState, time: Millis): Promise<boolean> {
   const wasUp = ranBefore(unit, time) || (state.active !== "inactive" && state.startedAt < time);
@@ -75,63 +70,4 @@ export async function maySkipBoot(unit: string, state: UnitState, time: Millis):
     (text) => CONDITION.test(text),
     () => true,
   );
-}
-
-type IsFree = (unit: string, state: UnitState) => boolean;
-
-async function treeOf(units: readonly string[]): Promise<string[]> {
-  const text =
-    units.length === 0 ? "" : await systemctl(["list-dependencies", "--all", "--plain", "--", ...units]);
-  return [...new Set(text.match(/\S+\.(service|target|timer|path|socket)$/gm))];
-}
-
-async function skippedAmong(
-  states: Iterable<[string, UnitState]>,
-  time: Millis,
-  isFree: IsFree,
-): Promise<string[]> {
-  const skipped: string[] = [];
-  for (const [unit, state] of states)
-    if (state.loaded && !isFree(unit, state) && (await maySkipBoot(unit, state, time))) skipped.push(unit);
-  return skipped;
-}
-
-const statesOf = async (units: readonly string[]) =>
-  units.length === 0 ? [] : [...(await plainStates(units))];
-
-/** What those units may set off at any later time, directly or by way of others. */
-async function followersOf(units: readonly string[], known: readonly string[] = []): Promise<string[]> {
-  if (units.length === 0) return [];
-  const text = await systemctl([
-    "show",
-    "--value",
-    "--property=OnSuccess,OnFailure,Triggers",
-    "--",
-    ...units,
-  ]);
-  const next = (text.match(/\S+/g) ?? []).filter((unit) => !known.includes(unit) && !unit.includes("@."));
-  return next.length === 0 ? [] : [...new Set([...next, ...(await followersOf(next, [...known, ...next]))])];
-}
-
-/** The units of that kind which those bring up, and which have begun since that time or are yet to. */
-export async function skippedBelow(
-  units: readonly string[],
-  time: Millis,
-  isFree: IsFree,
-): Promise<string[]> {
-  if (units.length === 0) return [];
-  const hasBegun = ([, state]: [string, UnitState]): boolean =>
-    state.busy || (state.startedAt >= time && state.result !== "exec-condition");
-  const [tree] = await Promise.all([treeOf(units), wait(JOBS_MS)]);
-  let begun = (await statesOf(tree)).filter(hasBegun);
-  const followers = await followersOf(begun.map(([unit]) => unit));
-  const later = await skippedAmong(await statesOf(followers), time, isFree);
-  for (let looks = 1; ; looks++) {
-    const skipped = await skippedAmong(begun, time, isFree);
-    // systemd may yet skip a unit that has a job.
-    const isOpen = begun.some(([unit, { busy }]) => busy && skipped.includes(unit));
-    if (looks === JOB_LOOKS || !isOpen) return [...skipped, ...later];
-    await wait(JOBS_MS);
-    begun = (await statesOf(skipped)).filter(hasBegun);
-  }
 }

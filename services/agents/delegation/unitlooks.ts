@@ -8,18 +8,20 @@ import { memberOf, OF_TASK, scopesOf } from "../tags.ts";
 import { monotonicNow, type UnitState } from "../unit.ts";
 import { startsAtBoot } from "../unitstate.ts";
 import type { Aftermath } from "./aftermath.ts";
-import { type Needs, needsOf, servicesAskedBy } from "./askedunits.ts";
+import { type Needs, namesToRestart, namesToStart, needsOf, servicesAskedBy } from "./askedunits.ts";
 import {
   asksFor,
   type BegunUnit,
   isDisabled,
   isMachinesOwn,
+  isOfSystem,
   isTrigger,
   type UnitRuns,
   unitsArmedBy,
   unitsAtWork,
   unitsMadeSince,
 } from "./begununits.ts";
+import { maySkipBoot } from "./runhistory.ts";
 
 /** How late the news of a call may arrive. */
 export const NEWS_MS: Millis = 5000;
@@ -48,11 +50,13 @@ export function lookForSteps(
   return async () => (await unitsMadeSince(before, beganAt)).filter(isOwn);
 }
 
-const isNewWork = ({ runtimeDirectory }: Caller, { unit, isRestart, state }: BegunUnit): boolean =>
+const isLastingWork = ({ runtimeDirectory }: Caller, { unit, isRestart, state }: BegunUnit): boolean =>
   state !== undefined &&
   !isRestart &&
-  (state.type !== "oneshot" || isPopulated([state.cgroup, ...scopesOf(runtimeDirectory, OF_TASK + unit)])) &&
-  !isMachinesOwn(unit, state);
+  (state.type !== "oneshot" || isPopulated([state.cgroup, ...scopesOf(runtimeDirectory, OF_TASK + unit)]));
+
+const isNewWork = (watched: Caller, each: BegunUnit): boolean =>
+  isLastingWork(watched, each) && !isMachinesOwn(each.unit, each.state!);
 
 /** The servers and triggers that have come with an order, although nothing shows that it leads to them. */
 export function lookForUnforeseen(
@@ -92,13 +96,21 @@ export function lookForCall(
   const isOwn = ({ unit, isRestart, state }: BegunUnit): boolean =>
     state !== undefined && (isDisabled(state) || (!isRestart && isNew(unit, state)));
   // A task may pull a server in.
-  const isPulledIn = (each: BegunUnit): boolean => isNewWork(watched, each) && isStartedByCall(each.state!);
+  async function isPulledIn(each: BegunUnit): Promise<boolean> {
+    const { unit, state } = each;
+    if (!isLastingWork(watched, each) || !isStartedByCall(state!)) return false;
+    if (!isMachinesOwn(unit, state!)) return true;
+    return !isOfSystem(unit, state!) && (await hasBootedBy(beganAt)) && maySkipBoot(unit, state!, beganAt);
+  }
+  // A unit that is restarted only if it runs is no new work.
+  const restart = ["systemctl", "restart", ...namesToRestart(call)];
+  const order = namesToStart(call).length > 0 ? call : restart;
   let asked: readonly string[] | undefined;
   let needs: Needs | undefined;
   return async () => {
     if (watched.spec.type === "resource") hadBooted ??= await hasBootedBy(beganAt);
-    asked ??= await servicesAskedBy(call);
-    needs ??= await needsOf(call, armedFrom);
+    asked ??= await servicesAskedBy(order);
+    needs ??= await needsOf(order, armedFrom);
     const steps = needs.steps.filter((step) => STARTS.test(step));
     const [own, needed, named, armed] = await Promise.all([
       unitsAtWork(asked, before),
@@ -109,7 +121,9 @@ export function lookForCall(
     ]);
     if (armed.length > 0) return armed;
     const pulled = new Map([...needed, ...named].map((each) => [each.unit, each]));
-    const servers = [...pulled.values()].filter((each) => !asked?.includes(each.unit) && isPulledIn(each));
-    return [...own.filter(isOwn), ...servers];
+    const found = order === call ? own.filter(isOwn) : [];
+    for (const each of pulled.values())
+      if (!asked.includes(each.unit) && (await isPulledIn(each))) found.push(each);
+    return found;
   };
 }

@@ -178,7 +178,9 @@ test("G14: the same holds for screen, however its command is written", async (t)
   const driver = newDriver();
   assert.match(String((await driver.ask("start", await withoutWord(besideItsOwn("ops")))).value), /"screen"/);
   assert.equal((await driver.ask("stop")).value, null);
-  const byVariable = await withoutWord(thrice("STY=$(ls /run/screen/S-root | grep ops) screen sleep 3487"));
+  const byVariable = await withoutWord(
+    thrice("STY=$(ls /run/screen/S-root | grep ops) screen perl -e sleep -- -m"),
+  );
   assert.match(String((await driver.ask("start", byVariable)).value), /"screen"/);
   assert.equal((await driver.ask("stop")).value, null);
   assert.equal((await driver.ask("start", await withoutWord(besideItsOwn("own")))).value, null);

@@ -1,8 +1,8 @@
 /** To start an enabled unit is an order if the boot may have skipped that unit (G14). */
 import assert from "node:assert/strict";
-import { test } from "node:test";
-import { machine, newDriver } from "./machine.ts";
-import { CALLS, SYSTEMCTL } from "./members.ts";
+import { type TestContext, test } from "node:test";
+import { machine, newDriver, until } from "./machine.ts";
+import { CALLS, command, SYSTEMCTL } from "./members.ts";
 import { install, LISTED, ORDERS_DEMO, thrice, withoutWord } from "./orders.ts";
 
 test("G14: an enabled unit that the boot skips by a condition is no unit of the boot", async (t) => {
@@ -103,6 +103,111 @@ test("a pulled-in task that systemd skips again is no order", async (t) => {
   t.after(() => machine.run(["systemctl", "disable", "--now", "db"]));
   assert.equal(
     (await newDriver().ask("start", await withoutWord("systemctl start db; sleep 0.2"))).value,
+    null,
+  );
+});
+
+const WORKER =
+  "[Unit]\nConditionPathExists=/run/on\nStartLimitIntervalSec=0\n[Service]\nExecStart=sleep 1000\n";
+const server = (unit: string): string =>
+  `[Unit]\nStartLimitIntervalSec=0\n${unit}\n[Service]\nExecStart=sleep 1000\nRestart=always\n` +
+  "[Install]\nWantedBy=default.target\n";
+
+/** The boot has started `enabled`, and has skipped worker.service. */
+async function bootWith(
+  t: TestContext,
+  units: Record<string, string>,
+  enabled: readonly string[],
+): Promise<void> {
+  for (const [name, text] of Object.entries({ "worker.service": WORKER, ...units }))
+    await machine.write(`/etc/systemd/system/${name}`, text);
+  await machine.run([
+    "sh",
+    "-c",
+    `systemctl daemon-reload; systemctl enable --now ${enabled.join(" ")}; sleep 0.1`,
+  ]);
+  t.after(() => machine.tryRun(["systemctl", "disable", "--now", ...enabled, "worker"]));
+}
+
+const FRONT = { "front.service": server("Wants=worker.service") };
+
+for (const [call, units] of [
+  ["try-restart front", FRONT],
+  ["try-restart 'fro*' 'absent*'", FRONT],
+  ["kill front", FRONT],
+  ["stop front", { "front.service": server("OnSuccess=worker.service") }],
+  [
+    "restart db",
+    { "db.service": server(""), "front.service": server("Requires=db.service\nWants=worker.service") },
+  ],
+  [
+    "restart later.timer",
+    {
+      "later.timer": "[Timer]\nOnActiveSec=1d\n[Install]\nWantedBy=timers.target\n",
+      "later.service": "[Unit]\nOnSuccess=then.target\n[Service]\nType=oneshot\nExecStart=true\n",
+      "then.target": "[Unit]\nWants=worker.service\n",
+    },
+  ],
+] as const)
+  test(`G14: nor is a skipped unit that systemctl ${call} leads to`, async (t) => {
+    await bootWith(
+      t,
+      units,
+      Object.entries(units).flatMap(([name, text]) => (text.includes("[Install]") ? name : [])),
+    );
+    const driver = newDriver();
+    const answer = await driver.ask("start", await withoutWord(`: >/run/on; ${thrice(`systemctl ${call}`)}`));
+    assert.match(String(answer.value), /start worker\.service/);
+    assert.equal((await driver.ask("stop")).value, null);
+    assert.equal((await machine.tryRun(["systemctl", "is-active", "worker"])).stdout, "inactive\n");
+  });
+
+test("a restart, kill or stop that leads to no skipped unit is no order", async (t) => {
+  await bootWith(t, { "front.service": server("") }, ["front"]);
+  const calls = [
+    "try-restart front absent 'absent*'",
+    "try-restart 'absent*'",
+    "kill -s HUP front",
+    "stop front 'absent*'",
+  ];
+  const start = thrice(calls.map((call) => `systemctl ${call}`).join("; "));
+  assert.equal((await newDriver().ask("start", await withoutWord(start))).value, null);
+});
+
+for (const [what, install] of [
+  ["a unit", ""],
+  ["an enabled unit", "[Install]\nWantedBy=default.target\n"],
+])
+  test(`G14: a command is refused if its try-restart pulls in ${what} that the boot has skipped`, async (t) => {
+    await bootWith(t, { ...FRONT, "worker.service": WORKER + install }, ["front", "worker"]);
+    const driver = newDriver();
+    await driver.ask("start", command(`: >/run/on; ${thrice("systemctl try-restart front")}; sleep 1000`));
+    await until("the refusal", () => driver.exits.length > 0);
+    assert.match(driver.exits[0]!.why, /it has systemd run worker\.service,/);
+  });
+
+const WANTS = "/run/systemd/system/front.service.wants";
+
+for (const link of [
+  thrice("systemctl add-wants --runtime front demo"),
+  `mkdir ${WANTS}; ln -s /etc/systemd/system/demo.service ${WANTS}; systemctl daemon-reload`,
+])
+  test(`G14: a unit that the script links to a unit of the boot is an order: ${link}`, async (t) => {
+    await bootWith(t, { "front.service": server("") }, ["front"]);
+    t.after(() => machine.run(["rm", "-rf", WANTS]));
+    const answer = await newDriver().ask(
+      "start",
+      await withoutWord(`${link}; ${thrice("systemctl restart front")}`),
+    );
+    assert.match(String(answer.value), /start demo\.service/);
+  });
+
+test("a report of a failure is no order, also if it has a condition", async (t) => {
+  await bootWith(t, { "front.service": server("OnFailure=alert@%n.service"), "alert@.service": WORKER }, [
+    "front",
+  ]);
+  assert.equal(
+    (await newDriver().ask("start", await withoutWord(thrice("systemctl restart front")))).value,
     null,
   );
 });

@@ -1,0 +1,115 @@
+/** Follows a call of systemd to the units that no boot would have started, and that it brings up (G14). */
+import { setTimeout as wait } from "node:timers/promises";
+import type { Millis } from "../../../consensus/core/types.ts";
+import { systemctl } from "../systemctl.ts";
+import { plainStates, type UnitState } from "../unit.ts";
+import { isInstanceFor } from "../unitstate.ts";
+import { maySkipBoot, wouldSkip } from "./runhistory.ts";
+
+/** A call may be judged before systemd has run its jobs. */
+const JOBS_MS: Millis = 1000;
+const JOB_LOOKS = 4;
+
+export interface Judge {
+  /** When the member began. */
+  readonly time: Millis;
+  isFree(unit: string, state: UnitState): boolean;
+  /** Whether a link that no boot has had pulls the unit in. */
+  isNewlyLinked(unit: string): Promise<boolean>;
+}
+
+async function treeOf(units: readonly string[]): Promise<string[]> {
+  const text =
+    units.length === 0 ? "" : await systemctl(["list-dependencies", "--all", "--plain", "--", ...units]);
+  return [...new Set(text.match(/\S+\.(service|target|timer|path|socket)$/gm))];
+}
+
+async function skippedAmong(states: Iterable<[string, UnitState]>, judge: Judge): Promise<string[]> {
+  const skipped: string[] = [];
+  for (const [unit, state] of states)
+    if (
+      state.loaded &&
+      !judge.isFree(unit, state) &&
+      ((await judge.isNewlyLinked(unit)) || (await maySkipBoot(unit, state, judge.time)))
+    )
+      skipped.push(unit);
+  return skipped;
+}
+
+const statesOf = async (units: readonly string[]) =>
+  units.length === 0 ? [] : [...(await plainStates(units))];
+
+/** Those units and all that the relations lead to from them. */
+async function closureOf(units: readonly string[], relations: readonly string[]): Promise<string[]> {
+  const all = new Set(units);
+  for (let next = units; next.length > 0; ) {
+    const text = await systemctl(["show", "--value", `--property=${relations}`, "--", ...next]);
+    next = [...new Set(text.match(/\S+/g))].filter((unit) => !all.has(unit) && !unit.includes("@."));
+    for (const unit of next) all.add(unit);
+  }
+  return [...all];
+}
+
+/** A restart or a stop spreads to these. */
+const DEPENDANTS = ["RequiredBy", "BoundBy", "ConsistsOf"];
+const AT_END = ["OnSuccess", "OnFailure"];
+
+const followersOf = async (units: readonly string[], relations: readonly string[]): Promise<string[]> =>
+  (await closureOf(units, relations)).filter(
+    (unit, _, all) => !units.includes(unit) && !all.some((each) => isInstanceFor(each, unit)),
+  );
+
+/** The skipped units which those may set off at any later time, by way of whatever others. */
+async function skippedAfter(begun: readonly string[], judge: Judge): Promise<string[]> {
+  const [known, skipped] = [new Set(begun), [] as string[]];
+  for (let next = begun; next.length > 0; ) {
+    const followers = (await followersOf(next, [...AT_END, "Triggers"])).filter((unit) => !known.has(unit));
+    const pulledIn = (await treeOf(followers)).filter(
+      (unit) => !known.has(unit) && !followers.includes(unit),
+    );
+    const mayBegin: [string, UnitState][] = await statesOf(followers);
+    // Each unit pulls in most of the early boot, and systemd skips much of that.
+    for (const [unit, state] of await statesOf(pulledIn))
+      if (
+        state.active !== "active" &&
+        !judge.isFree(unit, state) &&
+        (state.isSites || !(await wouldSkip(unit)))
+      )
+        mayBegin.push([unit, state]);
+    skipped.push(...(await skippedAmong(mayBegin, judge)));
+    for (const unit of [...followers, ...pulledIn]) known.add(unit);
+    next = mayBegin.map(([unit]) => unit);
+  }
+  return skipped;
+}
+
+/** The units that a call names, by what it does to them. */
+export interface Named {
+  readonly started: readonly string[];
+  readonly restarted: readonly string[];
+  readonly stopped: readonly string[];
+}
+
+/** The skipped units which the call brings up, and which have begun since that time or are yet to. */
+export async function skippedBelow(named: Named, judge: Judge): Promise<string[]> {
+  const restarted = await closureOf(named.restarted, DEPENDANTS);
+  const ended = [...restarted, ...(await closureOf(named.stopped, DEPENDANTS))];
+  const units = [...named.started, ...restarted, ...(await followersOf(ended, AT_END))];
+  if (units.length === 0) return [];
+  const hasBegun = ([, state]: [string, UnitState]): boolean =>
+    state.busy || (state.startedAt >= judge.time && state.result !== "exec-condition");
+  const [tree] = await Promise.all([treeOf(units), wait(JOBS_MS)]);
+  let begun = (await statesOf(tree)).filter(hasBegun);
+  const later = await skippedAfter(
+    begun.map(([unit]) => unit),
+    judge,
+  );
+  for (let looks = 1; ; looks++) {
+    const skipped = await skippedAmong(begun, judge);
+    // systemd may yet skip a unit that has a job.
+    const isOpen = begun.some(([unit, { busy }]) => busy && skipped.includes(unit));
+    if (looks === JOB_LOOKS || !isOpen) return [...skipped, ...later];
+    await wait(JOBS_MS);
+    begun = (await statesOf(skipped)).filter(hasBegun);
+  }
+}
