@@ -361,6 +361,8 @@ test("G14: a unit that starts another unit fails", async () => {
   const { ok, value } = await driver.ask("start", { unit: "wrapper.service" });
   if (ok) await until("its failure", () => driver.exits.length > 0);
   assert.match(ok ? driver.exits[0]!.why : String(value), INSTEAD);
+  // Until its stop, it repeats the call.
+  assert.equal((await driver.ask("stop")).value, null);
   assert.equal(await property("ActiveState"), "inactive");
 });
 
