@@ -98,6 +98,8 @@ export function addOperations(program: Command): void {
           const text = `${group} was stopped by ${known.stopped}, and stays so until: leasehold start ${group}`;
           throw new LeaseholdError("refused", text);
         }
+        // Nothing says which refusal an earlier request has meant.
+        if (options.requestId !== undefined) return cluster.start(request, listener);
         // A group that is held may yet be refused under the token that it has now.
         const isHeld = known !== undefined && known.state !== "vacant" && known.token !== "0";
         const endsRefusalOf = `${BigInt(known?.token ?? 0) - (isHeld ? 1n : 0n)}`;

@@ -40,16 +40,13 @@ export function exchangeMachineKinds(calls: PeerCalls, self: NodeId): IsPhysical
       : (await calls.ask(node, IS_PHYSICAL, null).catch(() => false)) === true;
 }
 
-const programOf = (member: MemberSpec): string[] => {
+/** All that may choose the service which a member runs. */
+function programOf(member: MemberSpec): string[] {
   if (member.type === "address") return [];
-  return [
-    member.type === "unit"
-      ? member.unit
-      : member.type === "command"
-        ? member.command.join(" ")
-        : member.subject,
-  ];
-};
+  if (member.type === "unit") return [member.unit];
+  const { name, check, startTimeout, stopTimeout, ...rest } = member;
+  return [JSON.stringify({ ...rest, monitor: undefined })];
+}
 
 const isHeldByRefusal = (lease: Lease): boolean =>
   whyHeldByRefusal(lease) !== null || (lease.state !== "vacant" && isRefusedOn(lease, lease.holder!.node));

@@ -158,3 +158,18 @@ test("G14: no revision ends a refusal, and one that gets round it needs --force"
   for (const groups of [[renamed("new")], [], [...corrected.groups, renamed("/usr/bin/old")]])
     assert.match(await refusalOf(groups), /has refused a member of web.*add --force/);
 });
+
+test("G14: so does one that gives another group the same agent with other parameters", async () => {
+  const { world, refuse } = cluster();
+  const withAgent = (app: string) => {
+    const { members } = groupWith(`{name: app, ocf: "site:run", params: {app: ${app}}}`);
+    const { groups, ...rest } = running("old");
+    return { ...rest, groups: [...groups, { ...groups[0]!, name: groupName("other"), members }] };
+  };
+  world.done(configureCommand(world.ledger.revision, withAgent("good")));
+  refuse();
+  const refusalOf = async (app: string) =>
+    (await forcibleIn(world.ledger, withAgent(app), async () => new Map())).refusals.join();
+  assert.equal(await refusalOf("good"), "");
+  assert.match(await refusalOf("bad"), /a new service of other would not wait/);
+});
