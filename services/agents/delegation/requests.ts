@@ -242,9 +242,7 @@ export function watchRequests(
   });
   const open = new Set<Request>();
   const called = (call: Request): void => {
-    const { words, isOfUnit } = call;
-    if (isRequest(words)) heard(call);
-    else if (!isOfUnit && hasSystemd() && mayLeadToStart(words)) judge(call);
+    if (isRequest(call.words) || (!call.isOfUnit && mayLeadToStart(call.words))) heard(call);
   };
   const ordered = new OrderedUnits(
     { runtimeDirectory, youth: ofUnits, heard: (call) => called({ ...call, isOfUnit: true }), warn },
@@ -275,7 +273,8 @@ export function watchRequests(
   function heard({ words, ids, begunAt, pid, isOfUnit }: Request): void {
     const call = { words, ids, begunAt, pid, isOfUnit };
     const isOfSystemd = hasSystemd() && (isOrder(words) || isUsersOrder(words));
-    if (!isOfUnit && (isOfSystemd || launcherOrderedBy(words))) judge(call);
+    if (!isOfUnit && (isOfSystemd || launcherOrderedBy(words) || (hasSystemd() && mayLeadToStart(words))))
+      judge(call);
     if (isOfSystemd) {
       unwatched.add(call);
       aftermath.follow(call);
@@ -283,7 +282,9 @@ export function watchRequests(
     keepNoting(async () => {
       open.add(call);
       tell();
-      await follow(call);
+      if (isRequest(words)) await follow(call);
+      // If this daemon ends before the verdict, the next one judges the call.
+      await judging;
       open.delete(call);
       tell();
     });

@@ -2,9 +2,9 @@
 import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { systemctl } from "../systemctl.ts";
-import { plainStates, type UnitState } from "../unit.ts";
-import { isInstanceFor } from "../unitstate.ts";
-import { maySkipBoot, wouldSkip } from "./runhistory.ts";
+import { plainStates, runs, type UnitState } from "../unit.ts";
+import { isInstanceFor, listProperty, paragraphsIn, property, startsAtBoot } from "../unitstate.ts";
+import { maySkipBoot, ranBefore, wouldSkip } from "./runhistory.ts";
 
 /** A call may be judged before systemd has run its jobs. */
 const JOBS_MS: Millis = 1000;
@@ -39,25 +39,35 @@ async function skippedAmong(states: Iterable<[string, UnitState]>, judge: Judge)
 const statesOf = async (units: readonly string[]) =>
   units.length === 0 ? [] : [...(await plainStates(units))];
 
+/** Leaves out a report of a failure that is named after its unit. */
+async function neighboursOf(units: readonly string[], relations: readonly string[]): Promise<string[]> {
+  if (units.length === 0) return [];
+  const texts = paragraphsIn(await systemctl(["show", `--property=Id,${relations}`, "--", ...units]));
+  const all = texts.flatMap((text) => {
+    const reports = listProperty(text, "OnFailure").filter((each) =>
+      isInstanceFor(property("Id", text), each),
+    );
+    return listProperty(text, ...relations).filter((unit) => !reports.includes(unit) && !unit.includes("@."));
+  });
+  return [...new Set(all)];
+}
+
 /** Those units and all that the relations lead to from them. */
 async function closureOf(units: readonly string[], relations: readonly string[]): Promise<string[]> {
   const all = new Set(units);
   for (let next = units; next.length > 0; ) {
-    const text = await systemctl(["show", "--value", `--property=${relations}`, "--", ...next]);
-    next = [...new Set(text.match(/\S+/g))].filter((unit) => !all.has(unit) && !unit.includes("@."));
+    next = (await neighboursOf(next, relations)).filter((unit) => !all.has(unit));
     for (const unit of next) all.add(unit);
   }
   return [...all];
 }
 
 /** A restart or a stop spreads to these. */
-const DEPENDANTS = ["RequiredBy", "BoundBy", "ConsistsOf"];
+const DEPENDANTS = ["RequiredBy", "BoundBy", "ConsistsOf", "PropagatesStopTo"];
 const AT_END = ["OnSuccess", "OnFailure"];
 
 const followersOf = async (units: readonly string[], relations: readonly string[]): Promise<string[]> =>
-  (await closureOf(units, relations)).filter(
-    (unit, _, all) => !units.includes(unit) && !all.some((each) => isInstanceFor(each, unit)),
-  );
+  (await closureOf(units, relations)).filter((unit) => !units.includes(unit));
 
 /** The skipped units which those may set off at any later time, by way of whatever others. */
 async function skippedAfter(begun: readonly string[], judge: Judge): Promise<string[]> {
@@ -83,6 +93,9 @@ async function skippedAfter(begun: readonly string[], judge: Judge): Promise<str
   return skipped;
 }
 
+const isServer = (unit: string, state: UnitState): boolean =>
+  unit.endsWith(".service") && state.type !== "oneshot" && runs(state) && !startsAtBoot(state);
+
 /** The units that a call names, by what it does to them. */
 export interface Named {
   readonly started: readonly string[];
@@ -90,16 +103,32 @@ export interface Named {
   readonly stopped: readonly string[];
 }
 
+/** The units that a call may have ended since that time, also by a conflict. */
+async function endedBy({ started, restarted, stopped }: Named, time: Millis): Promise<string[]> {
+  const [tree] = await Promise.all([treeOf([...started, ...restarted]), wait(JOBS_MS)]);
+  const rivals = await statesOf(await neighboursOf(tree, ["Conflicts", "ConflictedBy"]));
+  const beaten = rivals.flatMap(([unit, { busy, stoppedAt }]) => (busy || stoppedAt >= time ? unit : []));
+  return closureOf([...restarted, ...stopped, ...beaten], DEPENDANTS);
+}
+
 /** The skipped units which the call brings up, and which have begun since that time or are yet to. */
 export async function skippedBelow(named: Named, judge: Judge): Promise<string[]> {
-  const restarted = await closureOf(named.restarted, DEPENDANTS);
-  const ended = [...restarted, ...(await closureOf(named.stopped, DEPENDANTS))];
-  const units = [...named.started, ...restarted, ...(await followersOf(ended, AT_END))];
-  if (units.length === 0) return [];
+  if (Object.values(named).flat().length === 0) return [];
+  const ended = await endedBy(named, judge.time);
   const hasBegun = ([, state]: [string, UnitState]): boolean =>
     state.busy || (state.startedAt >= judge.time && state.result !== "exec-condition");
-  const [tree] = await Promise.all([treeOf(units), wait(JOBS_MS)]);
-  let begun = (await statesOf(tree)).filter(hasBegun);
+  // Restart= or Upholds= may start an ended unit again.
+  const own = await treeOf([...named.started, ...ended]);
+  const atEnd = (await treeOf(await followersOf(ended, AT_END))).filter((unit) => !own.includes(unit));
+  let begun = (await statesOf([...own, ...atEnd])).filter(hasBegun);
+  const servers = begun.filter(
+    ([unit, state]) =>
+      atEnd.includes(unit) &&
+      isServer(unit, state) &&
+      !judge.isFree(unit, state) &&
+      !ranBefore(unit, judge.time),
+  );
+  if (servers.length > 0) return servers.map(([unit]) => unit);
   const later = await skippedAfter(
     begun.map(([unit]) => unit),
     judge,

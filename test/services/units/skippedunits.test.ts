@@ -124,7 +124,7 @@ async function bootWith(
   await machine.run([
     "sh",
     "-c",
-    `systemctl daemon-reload; systemctl enable --now ${enabled.join(" ")}; sleep 0.1`,
+    `systemctl daemon-reload; for each in ${enabled.join(" ")}; do systemctl enable --now $each; done; sleep 0.1`,
   ]);
   t.after(() => machine.tryRun(["systemctl", "disable", "--now", ...enabled, "worker"]));
 }
@@ -139,6 +139,25 @@ for (const [call, units] of [
   [
     "restart db",
     { "db.service": server(""), "front.service": server("Requires=db.service\nWants=worker.service") },
+  ],
+  [
+    "kill -sKILL front",
+    {
+      "front.service": server("OnFailure=worker.service").replace("always", "no"),
+      "worker.service": "[Service]\nExecStart=sleep 1000\n",
+    },
+  ],
+  [
+    "stop held",
+    { "held.service": server("Wants=worker.service"), "front.service": server("Upholds=held.service") },
+  ],
+  [
+    "start rival",
+    {
+      "rival.service":
+        "[Unit]\nConflicts=front.service\nStartLimitIntervalSec=0\n[Service]\nType=oneshot\nExecStart=true\n[Install]\nWantedBy=default.target\n",
+      "front.service": server("OnSuccess=worker.service"),
+    },
   ],
   [
     "restart later.timer",
@@ -210,4 +229,29 @@ test("a report of a failure is no order, also if it has a condition", async (t) 
     (await newDriver().ask("start", await withoutWord(thrice("systemctl restart front")))).value,
     null,
   );
+});
+
+test("G14: a timer's unit is no report, however it is named", async (t) => {
+  const driver = newDriver();
+  for (const instance of ["soon", String.raw`my\x2ddata`]) {
+    const timer = `[Timer]\nOnActiveSec=1d\nUnit=job@${instance}.service\n[Install]\nWantedBy=timers.target\n`;
+    await bootWith(t, { "soon.timer": timer, "job@.service": WORKER }, ["soon.timer"]);
+    const answer = await driver.ask("start", await withoutWord(thrice("systemctl restart soon.timer")));
+    assert.ok(String(answer.value).includes(`start job@${instance}.service`), String(answer.value));
+    assert.equal((await driver.ask("stop")).value, null);
+  }
+});
+
+test("G14: the next daemon judges a restart that the last one has only heard", async (t) => {
+  await bootWith(t, FRONT, ["front"]);
+  const calls = `until [ -e /run/now ]; do sleep 0.1; done; ${thrice("systemctl try-restart front")}`;
+  const member = await withoutWord(`(${calls}) >/dev/null 2>&1 &`);
+  assert.equal((await newDriver().ask("start", member)).value, null);
+  const heard =
+    "for i in $(seq 2000); do grep -qs '\"words\"' /run/leasehold-test/*.resource && break; sleep 0.01; done";
+  await machine.run(["sh", "-c", `: >/run/now; ${heard}; pkill -KILL -f '[u]nitdriver'; sleep 2`]);
+  const next = newDriver();
+  const answer = await next.ask("start", { ...member, adopt: true });
+  await until("the refusal", () => answer.value !== null || next.exits.length > 0);
+  assert.match(String(answer.value ?? next.exits[0]?.why), /start worker\.service/);
 });
