@@ -92,17 +92,17 @@ export function addOperations(program: Command): void {
   add("retry <group>", "try a group again at once where it has failed, and wait until it runs").action(
     async (group: string, options: Options) => {
       const request = { group, requestId: options.requestId ?? randomUUID(), by: requester() };
+      // Kept when the connection breaks. Nothing says which refusal an earlier command has meant.
+      let endsRefusalOf = options.requestId === undefined ? undefined : "";
       await run(options, async (cluster, listener) => {
         const known = (await cluster.status()).groups.find(({ name }) => name === group);
         if (known !== undefined && known.stopped !== "") {
           const text = `${group} was stopped by ${known.stopped}, and stays so until: leasehold start ${group}`;
           throw new LeaseholdError("refused", text);
         }
-        // Nothing says which refusal an earlier request has meant.
-        if (options.requestId !== undefined) return cluster.start(request, listener);
         // A group that is held may yet be refused under the token that it has now.
         const isHeld = known !== undefined && known.state !== "vacant" && known.token !== "0";
-        const endsRefusalOf = `${BigInt(known?.token ?? 0) - (isHeld ? 1n : 0n)}`;
+        endsRefusalOf ??= `${BigInt(known?.token ?? 0) - (isHeld ? 1n : 0n)}`;
         return cluster.start({ ...request, endsRefusalOf }, listener);
       });
     },
