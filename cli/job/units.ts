@@ -50,10 +50,6 @@ sub user_behind {
     map { m{/(\d+)$} } glob('/run/systemd/users/*');
   return $known[0] // (get('/etc/passwd') =~ /^\Q$name\E:[^:]*:(\d+)/m)[0];
 }
-sub units_like {
-  my ($manager, $pattern) = @_;
-  return map { /invocation:(.*\.service)$/ } glob(runtime_of($manager) . "/units/invocation:$pattern");
-}
 my (%is_named, %first_seen, %called_at, %waiting_since);
 sub look_at_caller {
   my ($pid, $program, $is_last) = @_;
@@ -85,8 +81,8 @@ sub look_at_caller {
   s{^\.*/(.*/)?}{} for $first =~ /enable$/ ? @rest : ();
   @rest = ('default.target') if !$is_runner && $first eq 'default';
   my $suffix = $first eq 'isolate' ? 'target' : 'service';
-  my @named = map { /\.(service|target|mount|socket|timer|path)$/ ? $_ : "$_.$suffix" }
-    map { /[*?[]/ ? units_like($manager, $_) : s/ /\\x20/gr } @rest;
+  my @named = map { /[*?[]|\.(service|target|mount|socket|timer|path)$/ ? $_ : "$_.$suffix" }
+    map { s/ /\\x20/gr } @rest;
   for my $unit ($is_runner ? unit_of_runner($pid, $manager, $awaits_end ? undef : $first) : @named) {
     my ($key, @found) = ("$manager $unit", $awaits_end ? 1 : 0, run_of($manager, $unit), $since);
     $waiting_since{$key} = $since / 1000;

@@ -75,7 +75,7 @@ test("G13: and a task that it asks for by a pattern, by isolate or as the defaul
   );
   await machine.run(["systemctl", "add-wants", "--runtime", "default.target", "task.service"]);
   t.after(() => machine.run(["systemctl", "disable", "--runtime", "task"]));
-  for (const call of ["start --all 'tas?.serv*'", "isolate rest", "default"]) {
+  for (const call of ["start --all 'tas?.serv*'", "isolate rest", "restart 'res?.target'", "default"]) {
     await startJob(`systemctl ${call}; true`, ["-pIgnoreOnIsolate=yes"]);
     await endJob("USR2");
     assert.equal(await works(), false, call);
