@@ -62,8 +62,9 @@ export function lanesOf(files: readonly string[], tools: readonly Job[]): Lane[]
       { width: 1, jobs: at("longWaiting") },
     ],
     [
+      { width: 3, jobs: at("root") },
       // The first files by name are short, so they fill the gaps at the stage's end.
-      { width: 3, jobs: [...at("root"), ...at("longBeside").toReversed()] },
+      { width: 4, jobs: at("longBeside").toReversed() },
       { width: 1, jobs: [...at("longAlone"), ...tools.filter((job) => job === VIRTUAL_MACHINE)] },
     ],
   ];
