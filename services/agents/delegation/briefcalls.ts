@@ -1,14 +1,14 @@
 /**
- * The part of the call watcher for clients that end within a millisecond, before any search (G14). fanotify holds the
+ * The part of the call watcher for clients that may end before any search (G14). fanotify holds the
  * process that loads such a program, also by a link, until its arguments are read.
  */
 import { SYSTEM_CALLS } from "../perl.ts";
-import { BRIEF_CLIENTS } from "./launchers.ts";
+import { BRIEF_CLIENTS, HELD_CLIENTS } from "./launchers.ts";
 
 /** A call that it cannot read is reported as the client's bare name. Without fanotify, that goes to every member. */
 export const PERL_BRIEF_CALLS = String.raw`
 my ($FAN_CLASS_CONTENT, $FAN_MARK_ADD, $FAN_OPEN_EXEC_PERM, $FAN_ALLOW, $AT_FDCWD) = (4, 1, 0x40000, 1, -100);
-my ($BRIEF, $fanotify, $execs, %unheld) = (qr{(?:^|/)(${BRIEF_CLIENTS.join("|")})$});
+my ($BRIEF, $fanotify, $execs, %unheld, %sought, %met) = (qr{(?:^|/)(${HELD_CLIENTS.join("|")})$});
 sub mark_brief_clients {
   my @mask = ($FAN_OPEN_EXEC_PERM, length(pack('l!', 0)) == 4 ? 0 : ());
   %unheld = ();
@@ -44,11 +44,26 @@ sub report_brief_call {
   my ($called, @words) = @callers ? arguments_of_exec($pid) : ();
   # As a link in /etc/init.d, sv takes its own name for the service.
   push @words, $called if $name eq 'sv' && $called && $called !~ $BRIEF;
-  my @lines = map { line_of($pid, $_, join("\0", $name, @words, '')) } @callers;
+  # Otherwise a stop could overtake the news.
+  syswrite(STDOUT, line_of($pid, $_, join("\0", $name, @words, ''))) for @callers;
   syswrite($execs, pack('l L', $fd, $FAN_ALLOW));
-  syswrite(STDOUT, $_) for @lines;
 }
-sub report_unheld_calls {
+sub report_unread { for my $name (@_) { syswrite(STDOUT, line_of(0, $_, "$name\0")) for @searched } }
+sub note_unheld_calls {
   my %opened = unpack('(l x8 L/a)*', $_[0]);
-  for my $name (map { $unheld{$_} // () } keys %opened) { syswrite(STDOUT, line_of(0, $_, "$name\0")) for @searched }
-}`;
+  for my $name (map { $unheld{$_} // () } keys %opened) {
+    if ($name =~ /^(${BRIEF_CLIENTS.join("|")})$/) { report_unread($name) } else { $sought{$name} = 1 if @searched }
+  }
+}
+# Most calls of the others can be read, whoever has made them.
+sub meet_client {
+  my ($pid, $name) = @_;
+  delete $sought{$name} if $met{$name} != $pid;
+  $met{$name} = $pid;
+}
+sub seek_clients {
+  for my $pid (%sought ? reverse(newest()) : ()) {
+    return meet_client($pid, $1) if get("/proc/$pid/comm") =~ /^(tmux|screen)(: client)?$/;
+  }
+}
+sub report_missed_calls { report_unread(keys %sought); %sought = () }`;

@@ -92,8 +92,10 @@ sub search {
       next if $seen{$pid}{$cgroup} eq $words;
       syswrite(STDOUT, line_of($pid, $cgroup, $words));
       $seen{$pid}{$cgroup} = $words;
+      meet_client($pid, $1) if $words =~ m{^[^\0]*(tmux|screen)\0};
     }
   }
+  seek_clients();
 }
 sub choose_searched { @searched = grep { clock() < $watched_until{$_} || is_young($_) } @cgroups }
 for (my $is_ready = 0; ; ) {
@@ -125,10 +127,10 @@ for (my $is_ready = 0; ; ) {
     choose_searched();
     # There, an exec can also outlast a search, and a static program opens nothing more.
     ($until, $again) = (clock() + $SEARCH_CS, clock() + $AGAIN_CS) if @searched;
-    report_unheld_calls($opened);
+    note_unheld_calls($opened);
   }
   search($until);
-  if ($again && clock() >= $again) { $again = 0; choose_searched(); search(clock() + $AGAIN_CS) }
+  if ($again && clock() >= $again) { $again = 0; choose_searched(); search(clock() + $AGAIN_CS); report_missed_calls() }
 }
 `;
 
@@ -233,7 +235,7 @@ function ensureWatcher(): NonNullable<typeof watcher> {
 
 /** Has the watcher report the clients that run already, which it does when one of its files is opened. */
 export async function searchNow(): Promise<void> {
-  const file = filesOfClients().find((each) => existsSync(each));
+  const file = filesOfClients().findLast((each) => existsSync(each));
   if (file !== undefined) await (await open(file)).close();
 }
 

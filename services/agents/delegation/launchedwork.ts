@@ -72,13 +72,17 @@ async function workOf(
   const hasMachinesOwn = servers.some(({ member }) => member === null);
   const isFollowed =
     !BRIEF_CLIENTS.includes(launcher.name) && (!hasMachinesOwn || (request.services ?? []).length > 0);
-  if (own.length > 0 && (allGoTo(launcher.name, { own, others }, request.askings) ?? isFollowed)) return [];
+  const read = request.askings.filter(({ text }) => text !== launcher.name);
+  if (own.length > 0 && (allGoTo(launcher.name, { own, others }, read) ?? isFollowed)) return [];
+  // A call that the watcher has missed may be that of another member, to its own server.
+  const isGuess = read.length === 0 && !launcher.isSupervisor;
   // The server may be that of another member, which does not stop with this one.
   const begun = begunSince(all, request.since);
   // An order to a user's systemd makes no process in a service that runs already.
   const older = launcher.name in OF_USERS ? all.filter((each) => !begun.includes(each)) : [];
   const work = launchedBy(launcher, begun, all).filter(
-    ({ member, cgroup }) => !isOwn(member) && !older.some((each) => each.cgroup === cgroup),
+    ({ member, cgroup }) =>
+      (isGuess ? member === null : !isOwn(member)) && !older.some((each) => each.cgroup === cgroup),
   );
   if (work.length > 0) await wait(LAUNCH_MS);
   const lasting = work.filter(stillRuns);

@@ -85,6 +85,8 @@ const SUPERVISORS = {
 };
 /** They only write a letter to a pipe. What they start is a child of their server. */
 export const BRIEF_CLIENTS = ["sv", "svc", "s6-svc"];
+/** These may end before a search finds them. */
+export const HELD_CLIENTS = [...BRIEF_CLIENTS, "tmux", "screen"];
 const ORDER = "(start|(force-)?restart|reload|update|add|up?|o|once|resurrect)";
 const ORDER_AS_OPTION = "-[dtkhc]*[uUo][dtkhcuUoOx]*";
 
@@ -178,8 +180,8 @@ export const launcherAskedBy = (text: string): Launcher | undefined =>
 /** For a call that the watcher has seen. A server has many ways to start a program, so only its questions are free. */
 export function launcherCalledBy(words: readonly string[]): Launcher | undefined {
   const client = basename(words[0] ?? "");
-  // A brief client that could not be read has no arguments.
-  if (BRIEF_CLIENTS.includes(client) && words.length === 1) return undefined;
+  // A client that could not be read has no arguments.
+  if (HELD_CLIENTS.includes(client) && words.length === 1) return undefined;
   const commands = words
     .slice(1)
     .join(" ")
@@ -190,7 +192,7 @@ export function launcherCalledBy(words: readonly string[]): Launcher | undefined
 
 /** The launcher of a call whose words the watcher could not read. */
 export const launcherOfUnread = (text: string): Launcher | undefined =>
-  BRIEF_CLIENTS.includes(text) ? LAUNCHERS.find(({ name }) => name === text) : undefined;
+  HELD_CLIENTS.includes(text) ? LAUNCHERS.find(({ name }) => name === text) : undefined;
 
 export const refusalOf = ({ name, instead }: Pick<Launcher, "name" | "instead">, what: string): string =>
   `it has ${name} run ${what}, where no guard ends it with the lease; write ${instead} in its place`;

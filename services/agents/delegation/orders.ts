@@ -13,14 +13,15 @@ import {
   namesToRestart,
   namesToStart,
   namesToStop,
+  namesToUnmask,
   unitsStartedBy,
 } from "./askedunits.ts";
 import { isHelper, isOfSystem } from "./begununits.ts";
 import { allLinks, disableSince, type Link } from "./enabledunits.ts";
-import { refuseLaunched } from "./launchedwork.ts";
-import { type Launcher, launcherAskedBy, launcherCalledBy, OF_USERS } from "./launchers.ts";
+import { LAUNCH_MS, refuseLaunched } from "./launchedwork.ts";
+import { type Launcher, launcherAskedBy, launcherCalledBy, launcherOfUnread, OF_USERS } from "./launchers.ts";
 import type { Request, Requester } from "./requests.ts";
-import { maySkipBoot, noteJobs } from "./runhistory.ts";
+import { maySkipBoot, noteJobs, ranBefore } from "./runhistory.ts";
 import { skippedBelow } from "./skippedunits.ts";
 import { servicesOrderedBy } from "./supervised.ts";
 import { describeLaterUnleased, handOver, handOvers, type Unleased } from "./unleased.ts";
@@ -73,6 +74,8 @@ async function startsAtEachBoot(
     // A unit that the boot skips still pulls others in, but sets none off.
     const states = listProperty(text, ...BY_EVENT).includes(owner) ? await plainStates([owner]) : [];
     const [isSkipped] = await Promise.all([...states].map(([, state]) => maySkipBoot(owner, state, since)));
+    // No boot ends a server.
+    if (owner.endsWith(".service") && [...states].some(([, { type }]) => type !== "oneshot")) continue;
     if (!isSkipped && (await startsAtEachBoot(owner, links, since, [...below, unit]))) return true;
   }
   return false;
@@ -118,6 +121,15 @@ async function orderedAmong(names: readonly string[], { own, since }: Caller): P
       ordered.push(unit);
   }
   return ordered;
+}
+
+/** A masked unit keeps its links, but no boot starts it. */
+async function unmaskedBy(words: readonly string[], { own, since }: Caller): Promise<string[]> {
+  const names = namesToUnmask(words);
+  return [...(names.length === 0 ? [] : await plainStates(names))].flatMap(([name, state]) => {
+    const [unit = name] = state.names;
+    return isFree(unit, state, own) || ranBefore(unit, since) ? [] : unit;
+  });
 }
 
 /** Those that the call brings up by way of other units. */
@@ -183,8 +195,10 @@ async function hasLaunched(
   { words, ids, begunAt }: Request,
   member: Member,
 ): Promise<boolean> {
+  const isUnread = words.length === 1;
   const request = {
-    since: begunAt,
+    // The watcher reports such a call only when it has given up.
+    since: begunAt - (isUnread ? 2 * LAUNCH_MS : 0),
     services: servicesOrderedBy(words, ids[0]),
     askings: [{ text: words.join(" "), user: ids[0] }],
   };
@@ -197,6 +211,7 @@ async function hasLaunched(
 export async function orderIn(call: Request, caller: Caller, member: Member): Promise<Order | null> {
   const { words } = call;
   const named = await orderedAmong([...namesToStart(words), ...namesToLink(words)], caller);
+  named.push(...(await unmaskedBy(words, caller)));
   const ordered = named.length > 0 ? named : await orderedThrough(words, caller);
   const units = ordered.filter((unit) => !isPattern(unit));
   await disableSince(units, caller.since).catch(() => []);
@@ -208,7 +223,7 @@ export async function orderIn(call: Request, caller: Caller, member: Member): Pr
   });
   if (isUsersOrder(words)) return handedTo("systemctl --user");
   if (makesLastingUnit(words)) return handedTo("systemd-run");
-  const launcher = launcherOrderedBy(words);
+  const launcher = launcherOrderedBy(words) ?? launcherOfUnread(words.join(" "));
   if (launcher?.name === "at" && caller.mayQueue) return null;
   return launcher && (await hasLaunched(launcher, call, member)) ? handedTo(launcher.name) : null;
 }

@@ -36,7 +36,7 @@ import {
 import { type Call, watchCalls } from "./calls.ts";
 import { guestServerAskedBy } from "./guests.ts";
 import { LAUNCH_MS } from "./launchedwork.ts";
-import { launcherCalledBy, OF_USERS } from "./launchers.ts";
+import { launcherCalledBy, launcherOfUnread, OF_USERS } from "./launchers.ts";
 import { OrderedUnits } from "./orderedunits.ts";
 import { launcherOrderedBy } from "./orders.ts";
 import type { Trial } from "./resource.ts";
@@ -315,7 +315,10 @@ export function watchRequests(
     heard({ words: ["systemctl", "start", ...begun.map(([unit]) => unit)], ids: [], begunAt });
   }
   const listener = (call: Call): void => {
-    if (bootNow() <= until) called(call);
+    if (bootNow() > until) return;
+    // Such a call may be anyone's, so it counts only during a start.
+    if (Number.isFinite(lasts) && launcherOfUnread(call.words.join(" "))) judge(call);
+    called(call);
   };
   if (!over.aborted) void watchCalls(caller.cgroup, { tag: caller.tag, youth: 0, until, listener }, over);
   return {

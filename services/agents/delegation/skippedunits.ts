@@ -72,13 +72,14 @@ const followersOf = async (units: readonly string[], relations: readonly string[
 /** The skipped units which those may set off at any later time, by way of whatever others. */
 async function skippedAfter(begun: readonly string[], judge: Judge): Promise<string[]> {
   const [known, skipped] = [new Set(begun), [] as string[]];
+  // Each unit pulls that in, and systemd skips much of it.
+  const earlyBoot = await treeOf(["basic.target"]);
   for (let next = begun; next.length > 0; ) {
     const followers = (await followersOf(next, [...AT_END, "Triggers"])).filter((unit) => !known.has(unit));
     const pulledIn = (await treeOf(followers)).filter(
-      (unit) => !known.has(unit) && !followers.includes(unit),
+      (unit) => !known.has(unit) && !followers.includes(unit) && !earlyBoot.includes(unit),
     );
     const mayBegin: [string, UnitState][] = await statesOf(followers);
-    // Each unit pulls in most of the early boot, and systemd skips much of that.
     for (const [unit, state] of await statesOf(pulledIn))
       if (
         state.active !== "active" &&

@@ -169,6 +169,18 @@ test("G14: work in another's tmux is an order, and in the member's own it is non
   assert.equal(answer.value, null, "while a stranger opens windows");
 });
 
+test("G14: a call of tmux counts although the watcher had no processor while it ran", async (t) => {
+  if ((await machine.tryRun(["tmux", "-V"])).status !== 0) return t.skip("no tmux");
+  await machine.run(["systemd-run", "-p", "Type=forking", "tmux", "-L", "busy", "new", "-d", "sleep 3488"]);
+  t.after(() => machine.tryRun(["tmux", "-L", "busy", "kill-server"]));
+  const signal = (name: string): string => `pkill -${name} -x call-watcher`;
+  const driver = newDriver();
+  const start = `sleep 1; ${signal("STOP")}; (sleep 0.5; ${signal("CONT")}) & tmux -L busy neww -d sleep 3487; wait`;
+  const { value } = await driver.ask("start", await withoutWord(start));
+  await until("the refusal", () => value !== null || driver.exits.length > 0);
+  assert.match(String(value ?? driver.exits[0]?.why), /it calls "tmux"/);
+});
+
 test("G14: the same holds for screen, however its command is written", async (t) => {
   if ((await machine.tryRun(["sh", "-c", "command -v screen"])).status !== 0) return t.skip("no screen");
   await machine.run(["sh", "-c", "systemd-run screen -DmS ops sleep 3488; sleep 1"]);

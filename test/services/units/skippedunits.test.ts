@@ -155,7 +155,8 @@ for (const [call, units] of [
     "start rival",
     {
       "rival.service":
-        "[Unit]\nConflicts=front.service\nStartLimitIntervalSec=0\n[Service]\nType=oneshot\nExecStart=true\n[Install]\nWantedBy=default.target\n",
+        "[Unit]\nConflicts=front.service\nStartLimitIntervalSec=0\n[Service]\nType=oneshot\nExecStart=true\n" +
+        "[Install]\nWantedBy=default.target\n",
       "front.service": server("OnSuccess=worker.service"),
     },
   ],
@@ -254,4 +255,39 @@ test("G14: the next daemon judges a restart that the last one has only heard", a
   const answer = await next.ask("start", { ...member, adopt: true });
   await until("the refusal", () => answer.value !== null || next.exits.length > 0);
   assert.match(String(answer.value ?? next.exits[0]?.why), /start worker\.service/);
+});
+
+test("G14: a unit is none of the boot if it was masked, or only follows a server", async (t) => {
+  await machine.write("/lib/systemd/system/masked.service", server(""));
+  await bootWith(t, { "front.service": server("OnSuccess=demo.service") }, ["front", "masked"]);
+  await machine.run(["systemctl", "mask", "--now", "masked"]);
+  t.after(() => machine.tryRun(["systemctl", "unmask", "masked"]));
+  const driver = newDriver();
+  for (const [calls, unit] of [
+    [`${thrice("systemctl unmask masked")}; systemctl start masked`, "masked"],
+    [CALLS, "demo"],
+  ] as const) {
+    assert.match(
+      String((await driver.ask("start", await withoutWord(calls))).value),
+      new RegExp(`start ${unit}`),
+    );
+    assert.equal((await driver.ask("stop")).value, null);
+  }
+});
+
+test("a skipped task of the early boot is no order for a unit that has a follower", async (t) => {
+  const task = "[Service]\nType=oneshot\nExecStart=true\n";
+  const once =
+    `[Unit]\nDefaultDependencies=no\nConditionPathExists=/absent\n${task}` +
+    "[Install]\nWantedBy=sysinit.target\n";
+  const units = {
+    "front.service": server("OnFailure=tell.service"),
+    "tell.service": task,
+    "once.service": once,
+  };
+  await bootWith(t, units, ["front", "once"]);
+  assert.equal(
+    (await newDriver().ask("start", await withoutWord(thrice("systemctl try-restart front")))).value,
+    null,
+  );
 });
