@@ -60,7 +60,10 @@ const RESTARTS = /^((try-|cond)restart|force-reload|try-reload-or-restart|reload
 function namesOfOther(call: readonly string[], verb: RegExp, method: string): string[] {
   if (namesToStart(call).length > 0) return [];
   const asMethod = new RegExp(`(^|\\.)(?:${method})(Unit)?$`);
-  return namesToStart(call.map((word) => word.replace(verb, "start").replace(asMethod, "$1Start$2")));
+  const at = call.findIndex((word) => verb.test(word) || asMethod.test(word));
+  return at < 0
+    ? []
+    : namesToStart(call.with(at, call[at]!.replace(verb, "start").replace(asMethod, "$1Start$2")));
 }
 
 /** Those that it restarts only if they run, as a kill does by `Restart=`. That pulls in what they want. Pure. */

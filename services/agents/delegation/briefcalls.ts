@@ -33,14 +33,17 @@ sub arguments_of_exec {
   for my $word (unpack('L!*', $read->(hex $list))) { $word or last; push @words, unpack('Z*', $read->($word)) }
   return @words;
 }
+sub callers_of {
+  my ($own) = get("/proc/$_[0]/cgroup") =~ /^0::(.*)/m;
+  my @callers = grep { index("$mount$own/", "$_/") == 0 } @cgroups;
+  return @callers ? @callers : cgroup_by_tag($_[0]) || ();
+}
 sub report_brief_call {
   sysread($execs, my $event, 24) or return;
   my ($fd, $pid) = unpack('x16 l l', $event);
   open(my $closed_on_return, '<&=', $fd) or return;
   my ($name) = readlink("/proc/self/fd/$fd") =~ $BRIEF;
-  my ($own) = get("/proc/$pid/cgroup") =~ /^0::(.*)/m;
-  my @callers = grep { index("$mount$own/", "$_/") == 0 } @cgroups;
-  @callers = cgroup_by_tag($pid) || () if !@callers;
+  my @callers = callers_of($pid);
   my ($called, @words) = @callers ? arguments_of_exec($pid) : ();
   # As a link in /etc/init.d, sv takes its own name for the service.
   push @words, $called if $name eq 'sv' && $called && $called !~ $BRIEF;
@@ -63,7 +66,9 @@ sub meet_client {
 }
 sub seek_clients {
   for my $pid (%sought ? reverse(newest()) : ()) {
-    return meet_client($pid, $1) if get("/proc/$pid/comm") =~ /^(tmux|screen)(: client)?$/;
+    my ($name) = get("/proc/$pid/comm") =~ /^(tmux|screen)(: client)?$/ or next;
+    # A member's call counts only once it is reported. One that has ended shows no cgroup.
+    return meet_client($pid, $name) if !callers_of($pid) && get("/proc/$pid/cmdline");
   }
 }
 sub report_missed_calls { report_unread(keys %sought); %sought = () }`;

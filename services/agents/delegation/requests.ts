@@ -133,6 +133,8 @@ export interface Request extends Pick<Call, "words" | "ids" | "begunAt"> {
 const isRequest = (words: readonly string[]): boolean =>
   isOrder(words) || launcherCalledBy(words) !== undefined || guestServerAskedBy(words) !== null;
 
+const isUnread = (words: readonly string[]): boolean => launcherOfUnread(words.join(" ")) !== undefined;
+
 /** In the system's manager and in those of users. */
 async function lookAt(
   { words, ids, begunAt }: Request,
@@ -273,8 +275,8 @@ export function watchRequests(
   function heard({ words, ids, begunAt, pid, isOfUnit }: Request): void {
     const call = { words, ids, begunAt, pid, isOfUnit };
     const isOfSystemd = hasSystemd() && (isOrder(words) || isUsersOrder(words));
-    if (!isOfUnit && (isOfSystemd || launcherOrderedBy(words) || (hasSystemd() && mayLeadToStart(words))))
-      judge(call);
+    const mayBeOrder = isOfSystemd || launcherOrderedBy(words) || isUnread(words);
+    if (!isOfUnit && (mayBeOrder || (hasSystemd() && mayLeadToStart(words)))) judge(call);
     if (isOfSystemd) {
       unwatched.add(call);
       aftermath.follow(call);
@@ -317,8 +319,8 @@ export function watchRequests(
   const listener = (call: Call): void => {
     if (bootNow() > until) return;
     // Such a call may be anyone's, so it counts only during a start.
-    if (Number.isFinite(lasts) && launcherOfUnread(call.words.join(" "))) judge(call);
-    called(call);
+    if (Number.isFinite(lasts) && isUnread(call.words)) heard(call);
+    else called(call);
   };
   if (!over.aborted) void watchCalls(caller.cgroup, { tag: caller.tag, youth: 0, until, listener }, over);
   return {
