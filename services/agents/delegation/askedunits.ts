@@ -81,12 +81,9 @@ export function namesToLink(call: readonly string[]): string[] {
   return call.some((word) => word.startsWith("add-")) ? names.slice(1) : names;
 }
 
-export const namesToUnmask = (call: readonly string[]): string[] =>
-  namesOfOther(call, /^unmask$/, "UnmaskUnitFiles");
-
 /** Whether it may lead systemd to a start that it does not ask for. Pure. */
 export const mayLeadToStart = (call: readonly string[]): boolean =>
-  [namesToRestart, namesToStop, namesToLink, namesToUnmask].some((namesOf) => namesOf(call).length > 0);
+  [namesToRestart, namesToStop, namesToLink].some((namesOf) => namesOf(call).length > 0);
 
 export const makesUnit = ([program = ""]: readonly string[]): boolean => basename(program) === "systemd-run";
 

@@ -98,6 +98,23 @@ async function workOf(
   return lasting;
 }
 
+const TYPES = /\s(send|send-k\S*|paste\S*|stuff|process)(\s|$)/;
+
+/** Whether the call types into a server of no member. A program there may read that at any later time. */
+export async function typesIntoMachines(
+  launcher: Launcher,
+  asking: Asking,
+  runtimeDirectory: string,
+): Promise<boolean> {
+  if (!TYPES.test(asking.text)) return false;
+  const servers = (await allProcesses(runtimeDirectory)).filter(({ program }) =>
+    launcher.server?.test(program),
+  );
+  const machines = servers.flatMap(({ pid, member }) => (member === null ? pid : []));
+  const members = servers.flatMap(({ pid, member }) => (member === null ? [] : pid));
+  return allGoTo(launcher.name, { own: machines, others: members }, [asking]) === true;
+}
+
 /**
  * Empties `asked`, and records the work of all those launchers and servers of guests. Returns why the member is
  * refused, or null.

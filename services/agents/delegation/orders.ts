@@ -13,15 +13,14 @@ import {
   namesToRestart,
   namesToStart,
   namesToStop,
-  namesToUnmask,
   unitsStartedBy,
 } from "./askedunits.ts";
 import { isHelper, isOfSystem } from "./begununits.ts";
 import { allLinks, disableSince, type Link } from "./enabledunits.ts";
-import { LAUNCH_MS, refuseLaunched } from "./launchedwork.ts";
+import { LAUNCH_MS, refuseLaunched, typesIntoMachines } from "./launchedwork.ts";
 import { type Launcher, launcherAskedBy, launcherCalledBy, launcherOfUnread, OF_USERS } from "./launchers.ts";
 import type { Request, Requester } from "./requests.ts";
-import { maySkipBoot, noteJobs, ranBefore } from "./runhistory.ts";
+import { maySkipBoot, noteJobs } from "./runhistory.ts";
 import { skippedBelow } from "./skippedunits.ts";
 import { servicesOrderedBy } from "./supervised.ts";
 import { describeLaterUnleased, handOver, handOvers, type Unleased } from "./unleased.ts";
@@ -123,15 +122,6 @@ async function orderedAmong(names: readonly string[], { own, since }: Caller): P
   return ordered;
 }
 
-/** A masked unit keeps its links, but no boot starts it. */
-async function unmaskedBy(words: readonly string[], { own, since }: Caller): Promise<string[]> {
-  const names = namesToUnmask(words);
-  return [...(names.length === 0 ? [] : await plainStates(names))].flatMap(([name, state]) => {
-    const [unit = name] = state.names;
-    return isFree(unit, state, own) || ranBefore(unit, since) ? [] : unit;
-  });
-}
-
 /** Those that the call brings up by way of other units. */
 function orderedThrough(words: readonly string[], { own, since }: Caller): Promise<string[]> {
   const started = namesToStart(words);
@@ -202,6 +192,7 @@ async function hasLaunched(
     services: servicesOrderedBy(words, ids[0]),
     askings: [{ text: words.join(" "), user: ids[0] }],
   };
+  if (await typesIntoMachines(launcher, request.askings[0]!, member.runtimeDirectory)) return true;
   // The member's own stop may end that work, and the refusal holds the group for the rest.
   const watched = { ...member, spec: member, leftWork: { record() {} } };
   return (await refuseLaunched(new Map([[launcher, request]]), watched)) !== null || launcher.name === "run0";
@@ -211,7 +202,6 @@ async function hasLaunched(
 export async function orderIn(call: Request, caller: Caller, member: Member): Promise<Order | null> {
   const { words } = call;
   const named = await orderedAmong([...namesToStart(words), ...namesToLink(words)], caller);
-  named.push(...(await unmaskedBy(words, caller)));
   const ordered = named.length > 0 ? named : await orderedThrough(words, caller);
   const units = ordered.filter((unit) => !isPattern(unit));
   await disableSince(units, caller.since).catch(() => []);

@@ -1,6 +1,9 @@
 /** systemd does not tell a restart from a first start, so the node remembers since when each unit runs (G14). */
+import { readdirSync, statSync } from "node:fs";
+import { join } from "node:path";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { hasSystemd, systemctl } from "../systemctl.ts";
+import { attempt } from "../tags.ts";
 import { monotonicNow, type UnitState } from "../unit.ts";
 import { beginningOf, unitRuns } from "./begununits.ts";
 import { ask } from "./engines.ts";
@@ -43,8 +46,24 @@ export async function wouldSkip(unit: string): Promise<boolean> {
   );
 }
 
+const SITE_FOLDERS = ["/etc/systemd/system", "/run/systemd/system"];
+
+/** A masked unit keeps its links, but no boot starts it. Its file is empty, or a link to /dev/null. */
+const maskedUnits = (): string[] =>
+  SITE_FOLDERS.flatMap((folder) =>
+    attempt(() => readdirSync(folder), []).filter((name) =>
+      attempt(() => statSync(join(folder, name)).size === 0, false),
+    ),
+  );
+
+interface Look {
+  readonly at: Millis;
+  readonly units: readonly string[];
+  readonly masked: readonly string[];
+}
+
 /** The latest looks at systemd's queue. */
-let queues: readonly { readonly at: Millis; readonly units: readonly string[] }[] = [];
+let queues: readonly Look[] = [];
 const QUEUES_MAX = 100;
 const QUEUE_MS: Millis = 5000;
 
@@ -54,17 +73,23 @@ export async function noteJobs(): Promise<void> {
   const queued = [...text.matchAll(/^\s*\d+\s+(\S+)\s+(?:re)?start\s/gm)].map(([, unit = ""]) => unit);
   const skips = await Promise.all(queued.map(wouldSkip));
   const units = queued.filter((_, i) => !skips[i]);
-  queues = [...queues, { at: monotonicNow(), units }].slice(-QUEUES_MAX);
+  queues = [...queues, { at: monotonicNow(), units, masked: maskedUnits() }].slice(-QUEUES_MAX);
 }
 
 /** `time` has passed through another clock. */
 const wasQueued = (unit: string, time: Millis): boolean =>
   queues.findLast(({ at }) => at <= time + 2 && at > time - QUEUE_MS)?.units.includes(unit) === true;
 
-/** Of an enabled unit: it was down at that time, and a member may have made its condition true. */
+const wasMasked = (unit: string, time: Millis): boolean =>
+  queues
+    .findLast(({ at }) => at <= time + 2)
+    ?.masked.some((name) => name === unit || name === unit.replace(/@.*\./, "@.")) === true;
+
+/** Of an enabled unit: it was down at that time, and a member may have unmasked it or made its condition true. */
 export async function maySkipBoot(unit: string, state: UnitState, time: Millis): Promise<boolean> {
   const wasUp = ranBefore(unit, time) || (state.active !== "inactive" && state.startedAt < time);
   if (wasUp || wasQueued(unit, time)) return false;
+  if (wasMasked(unit, time)) return true;
   // A text that cannot be read may have one.
   return systemctl(["cat", "--", unit]).then(
     (text) => CONDITION.test(text),

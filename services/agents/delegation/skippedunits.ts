@@ -2,7 +2,7 @@
 import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { systemctl } from "../systemctl.ts";
-import { plainStates, runs, type UnitState } from "../unit.ts";
+import { plainStates, type UnitState } from "../unit.ts";
 import { isInstanceFor, listProperty, paragraphsIn, property, startsAtBoot } from "../unitstate.ts";
 import { maySkipBoot, ranBefore, wouldSkip } from "./runhistory.ts";
 
@@ -94,8 +94,11 @@ async function skippedAfter(begun: readonly string[], judge: Judge): Promise<str
   return skipped;
 }
 
-const isServer = (unit: string, state: UnitState): boolean =>
-  unit.endsWith(".service") && state.type !== "oneshot" && runs(state) && !startsAtBoot(state);
+/** Of a unit that has begun, or waits for its turn. */
+const mayLast = (unit: string, state: UnitState): boolean =>
+  !unit.endsWith(".target") &&
+  (state.type !== "oneshot" || state.remainsAfterExit === true) &&
+  (state.busy || state.active === "active");
 
 /** The units that a call names, by what it does to them. */
 export interface Named {
@@ -122,14 +125,15 @@ export async function skippedBelow(named: Named, judge: Judge): Promise<string[]
   const own = await treeOf([...named.started, ...ended]);
   const atEnd = (await treeOf(await followersOf(ended, AT_END))).filter((unit) => !own.includes(unit));
   let begun = (await statesOf([...own, ...atEnd])).filter(hasBegun);
-  const servers = begun.filter(
+  const lasting = begun.filter(
     ([unit, state]) =>
       atEnd.includes(unit) &&
-      isServer(unit, state) &&
+      mayLast(unit, state) &&
+      !startsAtBoot(state) &&
       !judge.isFree(unit, state) &&
       !ranBefore(unit, judge.time),
   );
-  if (servers.length > 0) return servers.map(([unit]) => unit);
+  if (lasting.length > 0) return lasting.map(([unit]) => unit);
   const later = await skippedAfter(
     begun.map(([unit]) => unit),
     judge,

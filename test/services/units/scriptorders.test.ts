@@ -155,6 +155,7 @@ test("G14: work in another's tmux is an order, and in the member's own it is non
   const [other, mine] = ["/tmp/tmux-0/other", "tmux new -d sleep 3487"];
   for (const start of [
     inServer("other"),
+    thrice("tmux -L other send-keys later Enter"),
     null,
     `${mine}; ${thrice(`TMUX=${other},0,0 tmux neww -d sleep 3487`)}`,
     `tmux -S /run/other new -d sleep 3487; ${thrice(`tmux -S ${other} neww -d sleep 3487`)}`,
@@ -165,7 +166,7 @@ test("G14: work in another's tmux is an order, and in the member's own it is non
   }
   const opening = "for i in $(seq 20); do tmux -L other neww -d sleep 3486; sleep 0.2; done";
   await machine.run(["systemd-run", "sh", "-c", opening]);
-  const answer = await driver.ask("start", await withoutWord(inServer("own")));
+  const answer = await driver.ask("start", await withoutWord(`${inServer("own")}; tmux -L own send-keys a`));
   assert.equal(answer.value, null, "while a stranger opens windows");
 });
 

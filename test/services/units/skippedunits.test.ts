@@ -182,12 +182,32 @@ for (const [call, units] of [
     assert.equal((await machine.tryRun(["systemctl", "is-active", "worker"])).stdout, "inactive\n");
   });
 
+test("G14: nor is a follower that waits for its turn, stays as a task, or is a timer", async (t) => {
+  const task = "[Service]\nType=oneshot\nExecStart=sleep 1000\n";
+  const followers = {
+    "queued.service": "[Unit]\nWants=slow.service\nAfter=slow.service\n[Service]\nExecStart=sleep 1000\n",
+    "stays.service": "[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=true\n",
+    "slow.timer": "[Timer]\nOnActiveSec=1d\n",
+  };
+  t.after(() => machine.tryRun(["systemctl", "stop", "slow"]));
+  const driver = newDriver();
+  for (const unit of Object.keys(followers)) {
+    await bootWith(t, { ...followers, "slow.service": task, "front.service": server(`OnSuccess=${unit}`) }, [
+      "front",
+    ]);
+    const answer = await driver.ask("start", await withoutWord(thrice("systemctl stop front")));
+    assert.match(String(answer.value), new RegExp(`start ${unit}`));
+    assert.equal((await driver.ask("stop")).value, null);
+  }
+});
+
 test("a restart, kill or stop that leads to no skipped unit is no order", async (t) => {
   await bootWith(t, { "front.service": server("") }, ["front"]);
   const calls = [
     "try-restart front absent 'absent*'",
     "try-restart 'absent*'",
     "kill -s HUP front",
+    "unmask front absent",
     "stop front 'absent*'",
   ];
   const start = thrice(calls.map((call) => `systemctl ${call}`).join("; "));
@@ -264,7 +284,10 @@ test("G14: a unit is none of the boot if it was masked, or only follows a server
   t.after(() => machine.tryRun(["systemctl", "unmask", "masked"]));
   const driver = newDriver();
   for (const [calls, unit] of [
-    [`${thrice("systemctl unmask masked")}; systemctl start masked`, "masked"],
+    [
+      `rm /etc/systemd/system/masked.service; systemctl daemon-reload; ${thrice("systemctl start masked")}`,
+      "masked",
+    ],
     [CALLS, "demo"],
   ] as const) {
     assert.match(
