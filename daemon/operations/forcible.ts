@@ -1,5 +1,6 @@
 /** What `--force` overrules beyond a document's text. It overrules all of it at once, so a refusal names all (X3). */
 
+import { isDeepStrictEqual } from "node:util";
 import type { NodeId } from "../../consensus/core/types.ts";
 import { activeFault } from "../../consensus/ledger/activemembers.ts";
 import { allowedTo, GUESTS, ORDERS } from "../../consensus/ledger/allowances.ts";
@@ -41,11 +42,11 @@ export function exchangeMachineKinds(calls: PeerCalls, self: NodeId): IsPhysical
 }
 
 /** All that may choose the service which a member runs. */
-function programOf(member: MemberSpec): string[] {
+function programOf(member: MemberSpec): unknown[] {
   if (member.type === "address") return [];
   if (member.type === "unit") return [member.unit];
   const { name, check, startTimeout, stopTimeout, ...rest } = member;
-  return [JSON.stringify({ ...rest, monitor: undefined })];
+  return [{ ...rest, monitor: undefined }];
 }
 
 const isHeldByRefusal = (lease: Lease): boolean =>
@@ -61,7 +62,7 @@ export function refusedGroups({ leases, stopped }: Ledger): GroupName[] {
 function refusalsEvadedBy(ledger: Ledger, { groups }: ClusterDocument): string[] {
   const gainers = groups.filter(({ name, members }) => {
     const own = groupSpecOf(ledger, name)?.members.flatMap(programOf) ?? [];
-    return members.flatMap(programOf).some((each) => !own.includes(each));
+    return members.flatMap(programOf).some((each) => !own.some((known) => isDeepStrictEqual(known, each)));
   });
   return [...ledger.leases.values()].filter(isHeldByRefusal).flatMap(({ group, refusedOn = [] }) => {
     const others = gainers.flatMap(({ name }) => (name === group ? [] : name));
