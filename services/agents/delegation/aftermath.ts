@@ -12,9 +12,24 @@ import { hasOwnGuard } from "../reserved.ts";
 import { monotonicNow, plainStates, runs, type UnitState } from "../unit.ts";
 import { isOfBoot } from "../unitstate.ts";
 import { makesUnit, reachOf, waitsForItsUnit } from "./askedunits.ts";
-import { asksFor, type BegunUnit, isLogin, isMachinesOwn, isTransient, type UnitRuns } from "./begununits.ts";
+import {
+  asksFor,
+  type BegunUnit,
+  isLogin,
+  isMachinesOwn,
+  isOwnHelper,
+  isTransient,
+  type UnitRuns,
+} from "./begununits.ts";
 import type { Call } from "./calls.ts";
-import { followersAmong, opensSessionOf, possibleCauses, stepsOfStrangers, unexplained } from "./causes.ts";
+import {
+  followersAmong,
+  isOfBus,
+  opensSessionOf,
+  possibleCauses,
+  stepsOfStrangers,
+  unexplained,
+} from "./causes.ts";
 import { describeDisabled, disableOfUsersSince, disableSince, unitsEnabledSince } from "./enabledunits.ts";
 import { LAUNCH_MS } from "./launchedwork.ts";
 import {
@@ -38,8 +53,6 @@ import {
 
 /** A target counts only for what it wants. */
 const KINDS = /\.(service|scope|socket|timer|path|target)$/;
-/** Leasehold's own, and Podman's health checks. */
-const HELPERS = /^(leasehold\b|[0-9a-f]{64}\b)/;
 /** Precedes a name that a stranger has given to some user's manager. No unit's name has a space. */
 const ENABLED = "--user ";
 /** A member may make up names without end. */
@@ -300,7 +313,7 @@ export class Aftermath {
       KINDS.test(unit) &&
       (!onlyOrdered || this.#reach.has(unit)) &&
       ![this.#scene.before, this.#found, older].some((known) => known.has(unit)) &&
-      !(isLogin(unit) || HELPERS.test(unit) || isOfBoot(unit) || hasOwnGuard(unit));
+      !(isLogin(unit) || isOwnHelper(unit) || isOfBoot(unit) || hasOwnGuard(unit));
     const candidates = [...new Set(units)].filter(isCandidate);
     const begun = new Map<string, UnitState>();
     for (const [unit, state] of candidates.length === 0 ? [] : await plainStates(candidates)) {
@@ -346,13 +359,8 @@ export class Aftermath {
       mayBeOwn,
       from,
     );
-    // Any program may use the bus, and `systemctl --machine` needs a bridge to it.
-    const hasCause = (unit: string, { type, command }: UnitState): boolean =>
-      theirs.has(unit) ||
-      this.#strangers.has(unit) ||
-      followers.includes(unit) ||
-      type === "dbus" ||
-      command.includes("systemd-stdio-bridge");
+    const hasCause = (unit: string, state: UnitState): boolean =>
+      theirs.has(unit) || this.#strangers.has(unit) || followers.includes(unit) || isOfBus(state);
     const left = new Map([...begun].filter(([unit, state]) => ordered.has(unit) || !hasCause(unit, state)));
     const strangers = await possibleCauses(
       left,

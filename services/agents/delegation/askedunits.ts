@@ -10,6 +10,7 @@ import {
   property,
   startsAtBoot,
 } from "../unitstate.ts";
+import { SYSTEMD_CLIENTS } from "./callcount.ts";
 import { optionsOfRun } from "./runneroptions.ts";
 import { shellStepsIn } from "./texts.ts";
 
@@ -84,6 +85,22 @@ export function namesToLink(call: readonly string[]): string[] {
 /** Whether it may lead systemd to a start that it does not ask for. Pure. */
 export const mayLeadToStart = (call: readonly string[]): boolean =>
   [namesToRestart, namesToStop, namesToLink].some((namesOf) => namesOf(call).length > 0);
+
+const QUESTION = /^(show(-environment)?|status|cat|help|--help|--version|(is|list|get)-[a-z-]+)$/;
+const QUESTION_ON_BUS = /^(get-property|introspect|tree|monitor|wait)$|(^|\.)(Get|List|Introspect|Ping)\w*$/;
+
+/** Whether it is a call of any systemd, and no known question. Pure. */
+export function mayChangeUnits(call: readonly string[]): boolean {
+  const [client, words] = [basename(call[0] ?? ""), call.slice(1)];
+  if (client === "run0" || makesUnit(call) || namesInOrder(call).length > 0 || mayLeadToStart(call))
+    return true;
+  if (client === "systemctl") return words.includes("reload") || !words.some((word) => QUESTION.test(word));
+  return (
+    SYSTEMD_CLIENTS.includes(client) &&
+    words.some((word) => word.includes("systemd1")) &&
+    !words.some((word) => QUESTION_ON_BUS.test(word))
+  );
+}
 
 export const makesUnit = ([program = ""]: readonly string[]): boolean => basename(program) === "systemd-run";
 

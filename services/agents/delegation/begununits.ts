@@ -57,6 +57,9 @@ export const beginningOf = (unit: string): number | undefined =>
 export const isLogin = (unit: string): boolean =>
   /^(session-.*\.scope$|leasehold-after-|(user|user-runtime-dir|(serial-)?getty)@)/.test(unit);
 
+/** Leasehold's own, and Podman's health checks. */
+export const isOwnHelper = (unit: string): boolean => /^(leasehold\b|[0-9a-f]{64}\b)/.test(unit);
+
 export interface BegunUnit {
   readonly unit: string;
   /** An earlier run of it was there before. */

@@ -5,6 +5,7 @@
  */
 
 import { spawn } from "node:child_process";
+import { setMaxListeners } from "node:events";
 import { existsSync, readdirSync } from "node:fs";
 import { open } from "node:fs/promises";
 import type { Socket } from "node:net";
@@ -17,7 +18,9 @@ import { cgroupMount } from "../cgroup.ts";
 import { PERL_CGROUPS, PERL_CLOCK, SYSTEM_CALLS } from "../perl.ts";
 import { userSlice } from "../tags.ts";
 import { GUEST_PROGRAMS } from "../unguarded.ts";
+import { mayChangeUnits } from "./askedunits.ts";
 import { PERL_BRIEF_CALLS } from "./briefcalls.ts";
+import { PERL_CALL_COUNT } from "./callcount.ts";
 import { LAUNCHERS } from "./launchers.ts";
 import { withServerOf } from "./ownservers.ts";
 
@@ -27,22 +30,26 @@ const PROGRAM_FOLDERS = ["/bin", "/usr/bin", "/usr/local/bin"];
 export const ANYWHERE = "/";
 const READY_MS: Millis = 1000;
 const AGAIN_MS: Millis = 5000;
+const SETTLE_MS: Millis = 2000;
+const RECENT_MAX = 200;
 
 /**
  * It reads `+TAG YOUTH UNTIL/CGROUP` and `-/CGROUP`, and writes `ready`, then `WORDS PHASE CGROUP`. The words, in hex,
  * are the fields of a `Call`. A call lasts a few milliseconds, so the daemon's own threads would come too late. The
- * youngest members and processes are the likeliest callers, and come first.
+ * youngest members and processes are the likeliest callers, and come first. It writes `missed SINCE PHASE CGROUP` for
+ * a call of systemd that it has not read, and answers `?` with `settled` once it has said that of all calls so far.
  */
 const WATCHER = String.raw`
 my ($clock_gettime, $init, $add_watch) = (${SYSTEM_CALLS.clock}, ${SYSTEM_CALLS.inotify}, ${SYSTEM_CALLS.addWatch});
-my ($IN_OPEN, $SEARCH_CS, $AGAIN_CS, $mount, $users, @files) = (0x20, 3, 20, @ARGV);
+my ($IN_OPEN, $IN_MASK_ADD, $SEARCH_CS, $AGAIN_CS, $mount, $users, @files) = (0x20, 1 << 29, 3, 20, @ARGV);
 $0 = 'call-watcher';
 ${PERL_CLOCK}
 ${PERL_CGROUPS}
 my $inotify = syscall($init, 0);
 $inotify >= 0 && open(my $events, '<&=', $inotify) or exit 1;
 take_precedence();
-my ($input, $until, $again, $orders, @cgroups, @searched, %seen, %tagged, %youth, %watched_until) = ('', 0);
+my ($input, $until, $again, $orders) = ('', 0);
+my (@cgroups, @searched, %is_searched, %seen, %tagged, %youth, %watched_until);
 sub is_young {
   my ($cgroup) = @_;
   return 0 if !$youth{$cgroup};
@@ -77,10 +84,12 @@ sub line_of {
   return join(' ', unpack('H*', $all), phase_of($pid, $cgroup), "$cgroup\n");
 }
 ${PERL_BRIEF_CALLS}
+${PERL_CALL_COUNT}
 sub newest { return get('/proc/loadavg') =~ /(\d+)$/ ? ($1 - 32 .. $1) : () }
 sub search {
   my ($until) = @_;
-  for my $place (@searched, @searched ? $users : ()) {
+  for my $place (@searched, @searched ? $users : (), '${ANYWHERE}') {
+    next if $place eq '${ANYWHERE}' && $unread <= 0 && !$is_searched{$place};
     for my $pid (reverse($place eq '${ANYWHERE}' ? newest() : processes($place))) {
       return if clock() > $until;
       next if get("/proc/$pid/comm") !~ /^(${CLIENTS.join("|")})(: client)?$/;
@@ -90,30 +99,52 @@ sub search {
       next if $words !~ m{^[^\0]*(${CLIENTS.join("|")})\0};
       my $cgroup = $place eq $users ? cgroup_by_tag($pid) : $place or next;
       next if $seen{$pid}{$cgroup} eq $words;
-      syswrite(STDOUT, line_of($pid, $cgroup, $words));
-      $seen{$pid}{$cgroup} = $words;
+      # A member's call may have begun after the look at its cgroup.
+      for my $each ($place eq '${ANYWHERE}' ? grep { $is_searched{$_} } callers_of($pid) : (), $cgroup) {
+        syswrite(STDOUT, line_of($pid, $each, $words)) if $seen{$pid}{$each} ne $words;
+        $seen{$pid}{$each} = $words;
+      }
+      count_read($pid, $words);
       meet_client($pid, $1) if $words =~ m{^[^\0]*(tmux|screen)\0};
     }
   }
   seek_clients();
 }
-sub choose_searched { @searched = grep { clock() < $watched_until{$_} || is_young($_) } @cgroups }
+sub choose_searched {
+  %is_searched = map { $_ => 1 } grep { clock() < $watched_until{$_} || is_young($_) } @cgroups;
+  @searched = grep { $is_searched{$_} && $_ ne '${ANYWHERE}' } @cgroups;
+}
+sub read_loads {
+  vec(my $set = '', $inotify, 1) = 1;
+  my $now = clock();
+  if (select($set, undef, undef, 0) > 0) {
+    sysread($events, my $opened, 1 << 20);
+    choose_searched();
+    # There, an exec can also outlast a search, and a static program opens nothing more.
+    ($until, $again) = (clock() + $SEARCH_CS, clock() + $AGAIN_CS) if %is_searched;
+    note_unheld_calls($opened);
+    count_loads($opened);
+  }
+  $drained = $now;
+}
 for (my $is_ready = 0; ; ) {
   my $is_searching = clock() < $until;
   if (!$is_searching) {
     # An upgrade replaces the files.
-    syscall($add_watch, $inotify, $_, $IN_OPEN) for @files;
+    syscall($add_watch, $inotify, $_, $IN_OPEN | $IN_MASK_ADD) for @files;
     mark_brief_clients();
+    mark_counted_clients();
     $is_ready ||= syswrite(STDOUT, "ready\n");
     delete @seen{grep { !-e "/proc/$_" } keys %seen};
   }
   vec(my $set = '', $inotify, 1) = 1;
   vec($set, $_, 1) = 1 for 0, $execs ? $fanotify : ();
-  next if select($set, undef, undef, $is_searching ? 0.001 : $again ? $AGAIN_CS / 200 : 5) < 0;
+  next if select($set, undef, undef, $is_searching ? 0.001 : $again || $due ? $AGAIN_CS / 200 : 5) < 0;
   if (vec($set, 0, 1)) {
     sysread(STDIN, $input, 65536, length $input) or exit 0;
     while ($input =~ s/^(.)([\d ]*)(.*)\n//) {
       my ($sign, $cgroup, $tag, @times) = ($1, $3, split / /, $2);
+      if ($sign eq '?') { hasten_count(); next }
       $tagged{$tag} = $cgroup if $tag;
       ($youth{$cgroup}, $watched_until{$cgroup}) = @times;
       @cgroups = ($sign eq '+' ? $cgroup : (), grep { $_ ne $cgroup } @cgroups);
@@ -122,13 +153,8 @@ for (my $is_ready = 0; ; ) {
     }
   }
   if ($execs && vec($set, $fanotify, 1)) { report_brief_call() }
-  if (vec($set, $inotify, 1)) {
-    sysread($events, my $opened, 65536);
-    choose_searched();
-    # There, an exec can also outlast a search, and a static program opens nothing more.
-    ($until, $again) = (clock() + $SEARCH_CS, clock() + $AGAIN_CS) if @searched;
-    note_unheld_calls($opened);
-  }
+  read_loads();
+  settle_count();
   search($until);
   if ($again && clock() >= $again) { $again = 0; choose_searched(); search(clock() + $AGAIN_CS); report_missed_calls() }
 }
@@ -169,6 +195,19 @@ export interface Call {
   readonly ids: readonly number[];
 }
 
+export interface HeardCall extends Call {
+  /** The caller was in a watched cgroup, or in one of its sessions. */
+  readonly isWatched: boolean;
+}
+
+/** Somebody's call of systemd has ended before the watcher could read it. */
+export interface Miss {
+  /** It has begun after this time of the boot-time clock. */
+  readonly since: Millis;
+  /** That of the watched cgroup. */
+  readonly phase: Phase;
+}
+
 export interface CallWatch {
   readonly tag: number;
   /** The age up to which those are young. */
@@ -176,6 +215,52 @@ export interface CallWatch {
   /** After this time of the boot-time clock, it looks only during a start. */
   readonly until: Millis;
   listener(call: Call): void;
+  missed?(miss: Miss): void;
+}
+
+let recent: readonly HeardCall[] = [];
+
+/** Anybody's latest calls that may change a unit. The watcher reads them only while it watches some member. */
+export const recentCalls = (): readonly HeardCall[] => recent;
+
+function remember(call: Call, isWatched: boolean): void {
+  const isKnown = recent.some(({ pid, words }) => pid === call.pid && `${words}` === `${call.words}`);
+  // A call whose caller has ended may be a member's, and explains nothing.
+  if (mayChangeUnits(call.words) && !isKnown && (isWatched || call.cgroup !== ""))
+    recent = [...recent, { ...call, isWatched }].slice(-RECENT_MAX);
+}
+
+function hear(line: string): void {
+  const [hex = "", phase, cgroup = ""] = line.split(/ (\w+) (.*)/);
+  const [pid, folder = "/", composeFile = "", host = "", begun, ids = "", own = "", ...typed] = Buffer.from(
+    hex,
+    "hex",
+  )
+    .toString()
+    .split("\0")
+    .slice(0, -1);
+  const call = {
+    words: host === "" ? typed : withServerOf(host, typed),
+    phase: phase as Phase,
+    folder,
+    composeFile,
+    host,
+    pid: Number(pid),
+    cgroup: own,
+    begunAt: 10 * Number(begun) || bootNow(),
+    ids: (ids.match(/\d+/g) ?? []).map(Number),
+  };
+  remember(call, cgroup !== ANYWHERE);
+  for (const watch of listeners.get(cgroup) ?? []) watch.listener(call);
+}
+
+function reportMiss(watches: readonly CallWatch[], miss: Miss): void {
+  for (const watch of watches) watch.missed?.(miss);
+}
+
+function hearOfMiss(line: string): void {
+  const [, since, phase, cgroup = ""] = /^missed (\d+) (\w+) (.*)/.exec(line) ?? [];
+  reportMiss(listeners.get(cgroup) ?? [], { since: 10 * Number(since), phase: phase as Phase });
 }
 
 const listeners = new Map<string, readonly CallWatch[]>();
@@ -187,9 +272,18 @@ function orderFor(cgroup: string): string {
   return `+${watches.at(-1)!.tag} ${times.map((time) => Math.ceil(Math.min(time / 10, 9e15))).join(" ")}${cgroup}`;
 }
 
-let watcher: { readonly ready: Promise<boolean>; tell(line: string): void } | null = null;
+interface Watcher {
+  readonly ready: Promise<boolean>;
+  tell(line: string): void;
+  settle(): Promise<boolean>;
+}
 
-function startWatcher(): NonNullable<typeof watcher> {
+let watcher: Watcher | null = null;
+/** Members have run since then without a watcher that is ready. */
+let blindSince: Millis | null = null;
+
+function startWatcher(): Watcher {
+  const questions: ((isSettled: boolean) => void)[] = [];
   keepDescriptorsFromChildren();
   const child = spawn("perl", ["-e", WATCHER, cgroupMount(), userSlice(), ...filesOfClients()], {
     detached: true,
@@ -202,33 +296,35 @@ function startWatcher(): NonNullable<typeof watcher> {
     child.once("close", () => {
       resolve(false);
       watcher = null;
+      blindSince ??= bootNow();
+      for (const answer of questions.splice(0)) answer(false);
       setTimeout(() => listeners.size > 0 && ensureWatcher(), AGAIN_MS).unref();
     });
     if (child.pid === undefined) return;
     child.stdin.on("error", () => {});
     createInterface(child.stdout).on("line", (line) => {
-      if (line === "ready") return resolve(true);
-      const [hex = "", phase, cgroup = ""] = line.split(/ (\w+) (.*)/);
-      const [pid, folder = "/", composeFile = "", host = "", begun, ids = "", own = "", ...typed] =
-        Buffer.from(hex, "hex").toString().split("\0").slice(0, -1);
-      const words = host === "" ? typed : withServerOf(host, typed);
-      const caller = {
-        pid: Number(pid),
-        cgroup: own,
-        begunAt: 10 * Number(begun) || bootNow(),
-        ids: (ids.match(/\d+/g) ?? []).map(Number),
-      };
-      for (const watch of listeners.get(cgroup) ?? [])
-        watch.listener({ words, phase: phase as Phase, folder, composeFile, host, ...caller });
+      if (line === "ready") {
+        if (blindSince !== null)
+          reportMiss([...listeners.values()].flat(), { since: blindSince, phase: "later" });
+        blindSince = null;
+        return resolve(true);
+      }
+      if (line === "settled") return questions.shift()?.(true);
+      return line.startsWith("missed ") ? hearOfMiss(line) : hear(line);
     });
     for (const each of [child, child.stdin as Socket, child.stdout as Socket]) each.unref();
   });
   const tell = (line: string): void => void child.stdin?.write(`${line}\n`);
   for (const cgroup of listeners.keys()) tell(orderFor(cgroup));
-  return { ready, tell };
+  const settle = (): Promise<boolean> =>
+    new Promise((resolve) => {
+      questions.push(resolve);
+      tell("?");
+    });
+  return { ready, tell, settle };
 }
 
-function ensureWatcher(): NonNullable<typeof watcher> {
+function ensureWatcher(): Watcher {
   watcher ??= startWatcher();
   return watcher;
 }
@@ -239,6 +335,15 @@ export async function searchNow(): Promise<void> {
   if (file !== undefined) await (await open(file)).close();
 }
 
+/** Resolves once each call so far is reported, as read or as missed. False if the watcher does not say so. */
+export async function settleCalls(): Promise<boolean> {
+  const patience = new AbortController();
+  const late = wait(SETTLE_MS, false, patience).catch(() => false);
+  const isSettled = await Promise.race([watcher?.settle() ?? false, late]);
+  patience.abort();
+  return isSettled;
+}
+
 export const UNWATCHED =
   "its calls of other servers are not watched, so they may escape its guard; raise fs.inotify.max_user_instances";
 
@@ -247,6 +352,8 @@ export async function watchCalls(cgroup: string, watch: CallWatch, over: AbortSi
   const { ready, tell } = ensureWatcher();
   listeners.set(cgroup, [...(listeners.get(cgroup) ?? []), watch]);
   tell(orderFor(cgroup));
+  // A member has a dozen watches, and more for each part.
+  setMaxListeners(0, over);
   over.addEventListener("abort", () => {
     const others = listeners.get(cgroup)?.filter((each) => each !== watch) ?? [];
     if (others.length > 0) listeners.set(cgroup, others);
@@ -255,7 +362,8 @@ export async function watchCalls(cgroup: string, watch: CallWatch, over: AbortSi
   });
   const patience = new AbortController();
   // A watcher that is only slow begins a moment later.
-  const isWatched = await Promise.race([ready, wait(READY_MS, true, patience).catch(() => true)]);
+  const isWatched = await Promise.race([ready, wait(READY_MS, null, patience).catch(() => null)]);
   patience.abort();
-  return isWatched;
+  if (isWatched === null) blindSince ??= bootNow();
+  return isWatched ?? true;
 }

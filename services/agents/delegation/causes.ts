@@ -3,13 +3,26 @@ import type { Millis } from "../../../consensus/core/types.ts";
 import { systemctl } from "../systemctl.ts";
 import { plainStates, type UnitState } from "../unit.ts";
 import { isInstanceFor, isOfBoot, listProperty, paragraphsOf } from "../unitstate.ts";
-import { isMachinesOwn, unitRuns } from "./begununits.ts";
+import { asksFor, type BegunUnit, isMachinesOwn, unitRuns } from "./begununits.ts";
+import type { Call } from "./calls.ts";
 import { shellStepsIn } from "./texts.ts";
 
 /** Most start scripts have run their `su` by then. */
 const START_MS: Millis = 10_000;
 
 type Ties = Pick<UnitState, "wantedBy" | "triggers">;
+
+/** Any program may use the bus, and `systemctl --machine` needs a bridge to it. */
+export const isOfBus = ({ type, command }: UnitState): boolean =>
+  type === "dbus" || command.includes("systemd-stdio-bridge");
+
+/** The transient units of that call. A newer systemd names one after its client. Pure. */
+export const madeBy = ({ words, pid }: Call, units: readonly Omit<BegunUnit, "isRestart">[]): string[] =>
+  units.flatMap((each) =>
+    each.isTransient && (asksFor(words.join(" "), each) || each.unit.startsWith(`run-p${pid}-`))
+      ? each.unit
+      : [],
+  );
 
 /** Those that are `ordered`, or that no unit among the `others` wants or triggers, however indirectly. Pure. */
 export function unexplained(

@@ -21,6 +21,7 @@ import { monotonicNow, type UnitState } from "../unit.ts";
 import { Aftermath, type Order } from "./aftermath.ts";
 import {
   isOrder,
+  mayChangeUnits,
   namesToRestart,
   namesToStart,
   OF_PODMAN,
@@ -38,17 +39,19 @@ import {
   unitsArmedBy,
   unitsAtWork,
 } from "./begununits.ts";
-import { type Call, UNWATCHED, watchCalls } from "./calls.ts";
+import { type Call, type Miss, UNWATCHED, watchCalls } from "./calls.ts";
 import { engineOf, pathOf } from "./engines.ts";
 import { guestServerAskedBy } from "./guests.ts";
 import { laterGuestIn } from "./laterguests.ts";
 import { type Asked, LAUNCH_MS, refuseLaunched } from "./launchedwork.ts";
 import { launcherAskedBy, launcherCalledBy, launcherOfUnread, objectionTo } from "./launchers.ts";
 import type { LeftWork } from "./leftwork.ts";
+import { MissedCalls } from "./missedcalls.ts";
 import { CLIENT_FOLDERS, containerNamedBy } from "./namedcontainers.ts";
 import { ownServerTest } from "./ownservers.ts";
 import { servicesOrderedBy } from "./supervised.ts";
 import { certainStepsOf, isShell, stepsOf, textsOfCommands } from "./texts.ts";
+import { BY_TIME } from "./uncausedunits.ts";
 import { type Look, lookForCall, lookForSteps, lookForUnforeseen, NEWS_MS, STARTS } from "./unitlooks.ts";
 import { isUsersOrder, namesInStep, stopUserUnits, unneededAmong } from "./userunits.ts";
 
@@ -57,8 +60,6 @@ const FIRST_LOOK_MS: Millis = 100;
 const LOOK_MS: Millis = 1000;
 const STOP_MS: Millis = 30_000;
 const UNFORESEEN = "unforeseen";
-const BY_TIME =
-  ". Only its time ties that unit to the member; if another program has started it, run leasehold retry";
 
 const ownPath = (): string => process.env.PATH ?? "/usr/bin:/bin";
 
@@ -222,6 +223,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
   };
   const isForOwnServer = ownServerTest();
   const tag = tagOf(watched.runtimeDirectory, spec.name);
+  const isStarting = ({ phase, since }: Miss): boolean => phase === "start" || isOnTrial || since < startEnds;
   const called = ({
     words: call,
     phase,
@@ -230,7 +232,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
     begunAt = bootNow(),
   }: Pick<Call, "words" | "phase"> & Partial<Call>): void => {
     const text = call.join(" ");
-    const isOfStart = phase === "start" || isOnTrial || bootNow() < startEnds;
+    const isOfStart = isStarting({ phase, since: bootNow() });
     const isSpelt = phase !== "stop" && unitsStartedBy([text]).some((unit) => spelt.includes(unit));
     if (spec.type !== "command" && !isOfStart && !isSpelt) return;
     if (OF_PODMAN.test(text) || isForOwnServer(text)) return;
@@ -273,11 +275,31 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
     }
     if (namesToRestart(call).length > 0) add(text, lookForCall(watched, call, before, beganAt));
     if (isOrder(call)) follow({ words: call, pid, begunAt });
+    else if (isOfStart && phase !== "stop" && mayChangeUnits(call))
+      missed.unclear({ words: call, pid, begunAt });
   };
   const youth = spec.type === "unit" ? startTimeout : 0;
   const until = spec.type === "unit" && spelt.length === 0 ? startEnds : Number.POSITIVE_INFINITY;
   const watches = watched.cgroups.map((cgroup) =>
     watchCalls(cgroup, { tag, youth, until, listener: called }, over.signal),
+  );
+  const byTime = new Set([UNFORESEEN]);
+  const missed = new MissedCalls(
+    {
+      name: spec.name,
+      runtimeDirectory,
+      cgroups: watched.cgroups,
+      tag,
+      youth,
+      until,
+      isStarting,
+      spelt: async () => spelt,
+      heard(call) {
+        byTime.add(call.words.join(" "));
+        called({ ...call, phase: "start" });
+      },
+    },
+    over.signal,
   );
   if ((await Promise.all(watches)).includes(false)) watched.warn(UNWATCHED);
   const steps = spec.type === "command" && hasSystemd() ? texts.flatMap(startingSteps) : [];
@@ -333,8 +355,9 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
         pause = FIRST_LOOK_MS;
       }
       await wait(pause, null, { signal: ending.signal, ref: false }).catch(() => {});
-      // The watcher's last line may be unread.
-      const isLast = ending.signal.aborted && (await nextTurn(true));
+      const isLast = ending.signal.aborted;
+      // The watcher's last line may be unread. As with the looks, the stop itself needs systemd's answer.
+      if (isLast) await Promise.allSettled([nextTurn(), missed.settled()]);
       const launched = await refuseLaunched(asked, watched);
       const refusal =
         hasRestartPolicy && asked.size === 0 ? `${RESTART_POLICY}, and that container` : launched;
@@ -347,7 +370,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
         // A unit that ran before the command is not Leasehold's to stop.
         if (own.length > 0) {
           await followRefused(own);
-          return (await refuseAndRecord(own)) + (text === UNFORESEEN ? BY_TIME : "");
+          return (await refuseAndRecord(own)) + (byTime.has(text) ? BY_TIME : "");
         }
         // A task can start a server at its end, however late that is.
         if (found.length > 0) entry.until = monotonicNow() + Math.max(startTimeout, NEWS_MS);

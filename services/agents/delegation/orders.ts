@@ -9,6 +9,7 @@ import { monotonicNow, plainStates, type UnitState } from "../unit.ts";
 import { isOfBoot, listProperty, property } from "../unitstate.ts";
 import {
   makesLastingUnit,
+  makesUnit,
   namesToLink,
   namesToRestart,
   namesToStart,
@@ -23,6 +24,7 @@ import type { Request, Requester } from "./requests.ts";
 import { maySkipBoot, noteJobs } from "./runhistory.ts";
 import { skippedBelow } from "./skippedunits.ts";
 import { servicesOrderedBy } from "./supervised.ts";
+import { BY_TIME, unitsBeside } from "./uncausedunits.ts";
 import { describeLaterUnleased, handOver, handOvers, type Unleased } from "./unleased.ts";
 import { isUsersOrder } from "./userunits.ts";
 
@@ -95,6 +97,8 @@ export interface Caller {
   readonly since: Millis;
   /** `--force` has allowed it `at`. Otherwise a job is set aside, but atd may be quicker. */
   readonly mayQueue?: boolean | undefined;
+  /** Too many strangers would begin beside all its runs, so only what the call is known to lead to counts. */
+  readonly isOfMonitor?: boolean;
 }
 
 const isFree = (unit: string, state: UnitState, own: Caller["own"]): boolean =>
@@ -126,9 +130,10 @@ async function orderedAmong(names: readonly string[], { own, since }: Caller): P
 function orderedThrough(words: readonly string[], { own, since }: Caller): Promise<string[]> {
   const started = namesToStart(words);
   const restarted = words.some((word) => /restart/i.test(word)) ? started : [];
+  const killed = words.some((word) => /^kill$|(^|\.)Kill(Unit)?$/.test(word)) ? namesToRestart(words) : [];
   let links: Promise<Link[]> | undefined;
   return skippedBelow(
-    { started, restarted: [...restarted, ...namesToRestart(words)], stopped: namesToStop(words) },
+    { started, restarted: [...restarted, ...namesToRestart(words)], stopped: namesToStop(words), killed },
     {
       time: since,
       isFree: (unit, state) => isFree(unit, state, own),
@@ -202,13 +207,16 @@ async function hasLaunched(
 export async function orderIn(call: Request, caller: Caller, member: Member): Promise<Order | null> {
   const { words } = call;
   const named = await orderedAmong([...namesToStart(words), ...namesToLink(words)], caller);
-  const ordered = named.length > 0 ? named : await orderedThrough(words, caller);
+  const through = named.length > 0 ? named : await orderedThrough(words, caller);
+  const isKnown = through.length > 0 || caller.isOfMonitor || makesUnit(words) || isUsersOrder(words);
+  const ordered = isKnown ? through : await orderedAmong(await unitsBeside(call), caller);
+  const doubt = call.isInferred || !isKnown ? BY_TIME : "";
   const units = ordered.filter((unit) => !isPattern(unit));
   await disableSince(units, caller.since).catch(() => []);
   if (ordered[0] !== undefined)
-    return { why: describeLaterUnleased(orderOf(ordered[0], named.length > 0)), units };
+    return { why: describeLaterUnleased(orderOf(ordered[0], named.length > 0)) + doubt, units };
   const handedTo = (client: string): Order => ({
-    why: describeLaterUnleased(handOver(client, ITS_STOP_ENDS_ALL)),
+    why: describeLaterUnleased(handOver(client, ITS_STOP_ENDS_ALL)) + (call.isInferred ? BY_TIME : ""),
     units,
   });
   if (isUsersOrder(words)) return handedTo("systemctl --user");

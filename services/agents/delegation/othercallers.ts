@@ -6,8 +6,9 @@ import { cgroupMount } from "../cgroup.ts";
 import { hasOwnGuard } from "../reserved.ts";
 import { plainStates } from "../unit.ts";
 import { isOrder, reachOf } from "./askedunits.ts";
-import { asksFor, type BegunUnit, isLogin, isMachinesOwn, isTransient, type UnitRuns } from "./begununits.ts";
+import { type BegunUnit, isLogin, isMachinesOwn, isTransient, type UnitRuns } from "./begununits.ts";
 import { ANYWHERE, type Call, watchCalls } from "./calls.ts";
+import { madeBy } from "./causes.ts";
 import { unitsNamedBy } from "./enabledunits.ts";
 import { isOpenedByProgram, loginFactOf, originOf } from "./launchers.ts";
 import { namesOrderedBy, type UserUnit, userUnitsOrdered } from "./userunits.ts";
@@ -108,11 +109,7 @@ export class OtherCallers {
         continue;
       const text = call.words.join(" ");
       if (!this.#reach.has(text)) this.#reach.set(text, (await reachOf(call.words, 0)).units);
-      // A newer systemd names such a unit after its client.
-      const made = units.filter(
-        (each) => each.isTransient && (asksFor(text, each) || each.unit.startsWith(`run-p${call.pid}-`)),
-      );
-      for (const unit of [...this.#reach.get(text)!, ...made.map((each) => each.unit)]) found.add(unit);
+      for (const unit of [...this.#reach.get(text)!, ...madeBy(call, units)]) found.add(unit);
     }
     return found;
   }

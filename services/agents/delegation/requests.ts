@@ -15,6 +15,7 @@ import {
   armedAmong,
   isOrder,
   makesUnit,
+  mayChangeUnits,
   mayLeadToStart,
   namesToStart,
   needsOf,
@@ -33,10 +34,11 @@ import {
   unitsAtWork,
   unitsMadeSince,
 } from "./begununits.ts";
-import { type Call, watchCalls } from "./calls.ts";
+import { type Call, type Miss, watchCalls } from "./calls.ts";
 import { guestServerAskedBy } from "./guests.ts";
 import { LAUNCH_MS } from "./launchedwork.ts";
 import { launcherCalledBy, launcherOfUnread, OF_USERS } from "./launchers.ts";
+import { MissedCalls } from "./missedcalls.ts";
 import { OrderedUnits } from "./orderedunits.ts";
 import { launcherOrderedBy } from "./orders.ts";
 import type { Trial } from "./resource.ts";
@@ -128,6 +130,8 @@ export interface Request extends Pick<Call, "words" | "ids" | "begunAt"> {
   readonly pid?: number | undefined;
   /** A unit has made the call, and not the resource itself. */
   readonly isOfUnit?: boolean | undefined;
+  /** It stands for one that the watcher has missed. */
+  readonly isInferred?: boolean | undefined;
 }
 
 const isRequest = (words: readonly string[]): boolean =>
@@ -175,6 +179,9 @@ export interface Requester extends Pick<Trial, "name" | "cgroup" | "runtimeDirec
   readonly lasts: Millis;
   /** The units that other resources have asked for. */
   readonly ofOthers: readonly string[];
+  /** The units that its text starts. Without that, nothing makes up for a missed call. */
+  spelt?: (() => Promise<readonly string[]>) | undefined;
+  readonly mayOrder?: boolean;
   /** Gets each request, with the units that it starts. One may come after the start has ended. */
   seen(found: Seen): void;
   /** Gets each call of its own. Throws if systemd does not answer. */
@@ -243,8 +250,9 @@ export function watchRequests(
     warn,
   });
   const open = new Set<Request>();
+  const needsVerdict = Number.isFinite(lasts) ? mayChangeUnits : mayLeadToStart;
   const called = (call: Request): void => {
-    if (isRequest(call.words) || (!call.isOfUnit && mayLeadToStart(call.words))) heard(call);
+    if (isRequest(call.words) || (!call.isOfUnit && needsVerdict(call.words))) heard(call);
   };
   const ordered = new OrderedUnits(
     { runtimeDirectory, youth: ofUnits, heard: (call) => called({ ...call, isOfUnit: true }), warn },
@@ -272,11 +280,11 @@ export function watchRequests(
       goesOn = mayGrow || pause === FIRST_LOOK_MS;
     }
   }
-  function heard({ words, ids, begunAt, pid, isOfUnit }: Request): void {
-    const call = { words, ids, begunAt, pid, isOfUnit };
+  function heard({ words, ids, begunAt, pid, isOfUnit, isInferred }: Request): void {
+    const call = { words, ids, begunAt, pid, isOfUnit, isInferred };
     const isOfSystemd = hasSystemd() && (isOrder(words) || isUsersOrder(words));
     const mayBeOrder = isOfSystemd || launcherOrderedBy(words) || isUnread(words);
-    if (!isOfUnit && (mayBeOrder || (hasSystemd() && mayLeadToStart(words)))) judge(call);
+    if (!isOfUnit && (mayBeOrder || (hasSystemd() && needsVerdict(words)))) judge(call);
     if (isOfSystemd) {
       unwatched.add(call);
       aftermath.follow(call);
@@ -323,13 +331,19 @@ export function watchRequests(
     else called(call);
   };
   if (!over.aborted) void watchCalls(caller.cgroup, { tag: caller.tag, youth: 0, until, listener }, over);
+  const { spelt } = caller;
+  const isStarting = (miss: Miss): boolean => miss.since < until;
+  const missed =
+    spelt &&
+    new MissedCalls({ ...caller, cgroups: [caller.cgroup], youth: 0, until, isStarting, spelt, heard }, over);
+  if (missed) over.addEventListener("abort", () => keepNoting(() => missed.settled()));
   return {
     heard,
     noted(units) {
       if (units.length > 0 && !over.aborted) keepNoting(() => ordered.include({ noted: units }, beganAt));
     },
-    // The watcher's last line may be unread.
-    judged: () => nextTurn().then(() => judging),
+    // The watcher's last line may be unread. What systemd does not answer now is asked again.
+    judged: () => Promise.allSettled([nextTurn(), missed?.settled()]).then(() => judging),
     spelt(units) {
       if (units.length > 0 && hasSystemd()) keepNoting(() => followSpelt(units));
     },

@@ -30,9 +30,9 @@ const CONDITION = new RegExp(
   "m",
 );
 
-/** Whether systemd may skip the unit as things stand. Nobody but systemd may run an `ExecCondition=`. */
+/** Whether systemd may skip the unit now. Nobody else may run an `ExecCondition=`. Throws if it has no text. */
 export async function wouldSkip(unit: string): Promise<boolean> {
-  const text = await systemctl(["cat", "--", unit]).catch(() => "");
+  const text = await systemctl(["cat", "--", unit]);
   if (!CONDITION.test(text)) return false;
   if (/^\s*ExecCondition\s*=[ \t]*\S/m.test(text)) return true;
   const lines = (text.match(/^[ \t]*(Condition|Assert)\w+\s*=.*/gm) ?? []).map((line) =>
@@ -71,7 +71,7 @@ const QUEUE_MS: Millis = 5000;
 export async function noteJobs(): Promise<void> {
   const text = hasSystemd() ? await systemctl(["list-jobs", "--no-legend", "--full"]).catch(() => "") : "";
   const queued = [...text.matchAll(/^\s*\d+\s+(\S+)\s+(?:re)?start\s/gm)].map(([, unit = ""]) => unit);
-  const skips = await Promise.all(queued.map(wouldSkip));
+  const skips = await Promise.all(queued.map((unit) => wouldSkip(unit).catch(() => true)));
   const units = queued.filter((_, i) => !skips[i]);
   queues = [...queues, { at: monotonicNow(), units, masked: maskedUnits() }].slice(-QUEUES_MAX);
 }
@@ -80,7 +80,14 @@ export async function noteJobs(): Promise<void> {
 const wasQueued = (unit: string, time: Millis): boolean =>
   queues.findLast(({ at }) => at <= time + 2 && at > time - QUEUE_MS)?.units.includes(unit) === true;
 
-const wasMasked = (unit: string, time: Millis): boolean =>
+/** An earlier daemon has taken its looks with it. */
+const KNOWN_SINCE: Millis = monotonicNow() - 1000 * process.uptime();
+
+const hasChangedSince = (time: Millis, folder: string): boolean =>
+  attempt(() => statSync(folder).mtimeMs >= Date.now() - monotonicNow() + time, false);
+
+const mayHaveBeenMasked = (unit: string, time: Millis): boolean =>
+  (time < KNOWN_SINCE && SITE_FOLDERS.some((folder) => hasChangedSince(time, folder))) ||
   queues
     .findLast(({ at }) => at <= time + 2)
     ?.masked.some((name) => name === unit || name === unit.replace(/@.*\./, "@.")) === true;
@@ -89,7 +96,7 @@ const wasMasked = (unit: string, time: Millis): boolean =>
 export async function maySkipBoot(unit: string, state: UnitState, time: Millis): Promise<boolean> {
   const wasUp = ranBefore(unit, time) || (state.active !== "inactive" && state.startedAt < time);
   if (wasUp || wasQueued(unit, time)) return false;
-  if (wasMasked(unit, time)) return true;
+  if (mayHaveBeenMasked(unit, time)) return true;
   // A text that cannot be read may have one.
   return systemctl(["cat", "--", unit]).then(
     (text) => CONDITION.test(text),

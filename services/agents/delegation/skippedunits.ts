@@ -5,6 +5,7 @@ import { systemctl } from "../systemctl.ts";
 import { plainStates, type UnitState } from "../unit.ts";
 import { isInstanceFor, listProperty, paragraphsIn, property, startsAtBoot } from "../unitstate.ts";
 import { maySkipBoot, ranBefore, wouldSkip } from "./runhistory.ts";
+import { isTask } from "./uncausedunits.ts";
 
 /** A call may be judged before systemd has run its jobs. */
 const JOBS_MS: Millis = 1000;
@@ -84,7 +85,7 @@ async function skippedAfter(begun: readonly string[], judge: Judge): Promise<str
       if (
         state.active !== "active" &&
         !judge.isFree(unit, state) &&
-        (state.isSites || !(await wouldSkip(unit)))
+        (state.isSites || !(await wouldSkip(unit).catch(() => false)))
       )
         mayBegin.push([unit, state]);
     skipped.push(...(await skippedAmong(mayBegin, judge)));
@@ -94,17 +95,33 @@ async function skippedAfter(begun: readonly string[], judge: Judge): Promise<str
   return skipped;
 }
 
-/** Of a unit that has begun, or waits for its turn. */
 const mayLast = (unit: string, state: UnitState): boolean =>
-  !unit.endsWith(".target") &&
-  (state.type !== "oneshot" || state.remainsAfterExit === true) &&
-  (state.busy || state.active === "active");
+  state.loaded && !unit.endsWith(".target") && !isTask(state);
+
+/** What the end of those units has set off since that time, or would. A stop or a signal may take any time. */
+async function setOffBy(ended: readonly string[], killed: readonly string[], time: Millis) {
+  const ending = (await statesOf(ended)).flatMap(([unit, { busy, active }]) =>
+    busy || active === "deactivating" ? unit : [],
+  );
+  const [all, yetToBegin, earlyBoot] = await Promise.all([
+    followersOf(ended, AT_END).then(treeOf),
+    followersOf([...ending, ...(await closureOf(killed, DEPENDANTS))], AT_END).then(treeOf),
+    treeOf(ended.length === 0 ? [] : ["basic.target"]),
+  ]);
+  const isComing = ([unit, { busy, active, startedAt }]: [string, UnitState]): boolean =>
+    busy ||
+    (active === "active" ? startedAt >= time : yetToBegin.includes(unit) && !earlyBoot.includes(unit));
+  const states = await statesOf(all);
+  return { all, coming: states.filter(isComing) };
+}
 
 /** The units that a call names, by what it does to them. */
 export interface Named {
   readonly started: readonly string[];
   readonly restarted: readonly string[];
   readonly stopped: readonly string[];
+  /** Those of the `restarted` that only get a signal. */
+  readonly killed: readonly string[];
 }
 
 /** The units that a call may have ended since that time, also by a conflict. */
@@ -123,11 +140,11 @@ export async function skippedBelow(named: Named, judge: Judge): Promise<string[]
     state.busy || (state.startedAt >= judge.time && state.result !== "exec-condition");
   // Restart= or Upholds= may start an ended unit again.
   const own = await treeOf([...named.started, ...ended]);
-  const atEnd = (await treeOf(await followersOf(ended, AT_END))).filter((unit) => !own.includes(unit));
-  let begun = (await statesOf([...own, ...atEnd])).filter(hasBegun);
-  const lasting = begun.filter(
+  const atEnd = await setOffBy(ended, named.killed, judge.time);
+  let begun = (await statesOf([...new Set([...own, ...atEnd.all])])).filter(hasBegun);
+  const lasting = atEnd.coming.filter(
     ([unit, state]) =>
-      atEnd.includes(unit) &&
+      !own.includes(unit) &&
       mayLast(unit, state) &&
       !startsAtBoot(state) &&
       !judge.isFree(unit, state) &&

@@ -1,5 +1,4 @@
 /** Keeps the members' lists of tasks complete while a deployment changes units and scripts (G14). */
-import { setMaxListeners } from "node:events";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
 import { lastReload } from "../systemctl.ts";
@@ -58,7 +57,6 @@ export class TaskWatch {
     this.#owner = owner;
     this.#list = new TaskList(runtimeDirectory, owner.name, (cgroup, tag) => this.#watchCalls(cgroup, tag));
     this.#early = new EarlySessions(runtimeDirectory, owner.name, owner.warn);
-    setMaxListeners(0, this.#over.signal);
     watched.add(this);
     if (watched.size === 1) setTimeout(lookAtAll, LOOK_MS).unref();
   }

@@ -11,6 +11,7 @@ import { monotonicNow, type UnitState } from "../unit.ts";
 import { beginningOf } from "./begununits.ts";
 import { type Call, watchCalls } from "./calls.ts";
 import { stopLeftUnits } from "./leftunits.ts";
+import { MissedCalls, type Suspect } from "./missedcalls.ts";
 import { LINK_MS, type Order, orderIn } from "./orders.ts";
 import {
   type OpenRequests,
@@ -104,6 +105,7 @@ export class OrderWatch {
   readonly #member: Starter;
   /** Whether each watched cgroup counts at every start, or only at the node's own. */
   readonly #covered = new Map<string, boolean>();
+  readonly #missed = new Map<string, MissedCalls>();
   /** By the text of the call, which a daemon may repeat without end. */
   readonly #judging = new Map<string, Promise<void>>();
   #ofStart: OwnStart | null = null;
@@ -127,7 +129,19 @@ export class OrderWatch {
         const listener = (call: Call): void =>
           this.#heard(names[0] ?? "", call, atEachStart && call.phase === "start");
         const youth = atEachStart ? 2 * startTimeout : 0;
-        await watchCalls(cgroup, { tag, youth, until: this.#until, listener }, over);
+        const times = { tag, youth, until: this.#until };
+        const suspect: Suspect = {
+          ...times,
+          name: this.#member.name,
+          runtimeDirectory: this.#member.runtimeDirectory,
+          cgroups: [cgroup],
+          isStarting: ({ phase, since }) =>
+            !this.#member.mayOrder() && (since < this.#until || (atEachStart && phase === "start")),
+          spelt: async () => [],
+          heard: (call) => this.#heard(names[0] ?? "", { ...call, phase: "start" }, true),
+        };
+        if (!this.#missed.has(cgroup)) this.#missed.set(cgroup, new MissedCalls(suspect, over));
+        await watchCalls(cgroup, { ...times, listener }, over);
       }),
     );
   }
@@ -144,8 +158,8 @@ export class OrderWatch {
     this.#until = beganAt + 2 * this.#member.startTimeout;
     if (state !== null) await this.cover(state);
     return start().finally(async () => {
-      // The watcher's last line may be unread.
-      await nextTurn();
+      // The watcher's last line may be unread. What systemd does not answer now is asked again.
+      await Promise.allSettled([nextTurn(), this.#settled()]);
       this.#ofStart = null;
       const requests = { beganAt, calls: [...calls.values()] };
       const order = await orderAmong(this.#member, requests);
@@ -155,13 +169,19 @@ export class OrderWatch {
     });
   }
 
-  /** Precedes the end of a stop, which must not overtake a refusal. */
+  #settled(): Promise<unknown> {
+    return Promise.all([...this.#missed.values()].map((each) => each.settled()));
+  }
+
+  /** Precedes the end of a stop, which must not overtake a refusal. Throws if systemd does not answer. */
   async judged(): Promise<void> {
+    await this.#settled();
     await Promise.all(this.#judging.values());
   }
 
-  #heard(unit: string, { words, ids, begunAt, phase }: Call, isOfYoungRun: boolean): void {
-    const [line, call] = [words.join(" "), { words, ids, begunAt }];
+  #heard(unit: string, heard: Request & Pick<Call, "phase">, isOfYoungRun: boolean): void {
+    const { words, ids, begunAt, pid, isInferred, phase } = heard;
+    const [line, call] = [words.join(" "), { words, ids, begunAt, pid, isInferred }];
     if (this.#member.mayOrder()) return;
     if (this.#ofStart !== null) this.#note(this.#ofStart, line, call);
     else if (phase !== "stop" && (isOfYoungRun || bootNow() <= this.#until))

@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, readdirSync, rmdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { homeOf, isPopulated, removeCgroup } from "../cgroup.ts";
 import { LeftWork } from "../delegation/leftwork.ts";
+import { OpenStarts } from "../delegation/openstarts.ts";
 import { membersWithContainers } from "../delegation/owncontainers.ts";
 import { hasNotedCalls } from "../delegation/unitorders.ts";
 import { escapees } from "../escapees.ts";
@@ -35,6 +36,7 @@ export class ServicePlaces {
   readonly guards: string;
   readonly endings: Endings;
   readonly leftWork: LeftWork;
+  readonly openStarts: OpenStarts;
   readonly #node: string;
   readonly #runtimeDirectory: string;
   readonly #unitCgroups: Map<string, UnitCgroup>;
@@ -54,6 +56,7 @@ export class ServicePlaces {
     mkdirSync(runtimeDirectory, { recursive: true, mode: 0o700 });
     this.#unitCgroups = recallUnitCgroups(runtimeDirectory);
     this.leftWork = new LeftWork(runtimeDirectory);
+    this.openStarts = new OpenStarts(runtimeDirectory, this.leftWork);
     markBoot(runtimeDirectory);
     const guarded = guardedCgroups(this.guards);
     for (const [name, { cgroup }] of this.#unitCgroups) {
@@ -141,7 +144,7 @@ export class ServicePlaces {
     ];
     for (const name of this.#unguarded) if (!running.includes(name)) this.forget(name, this.unitOf(name));
     this.#unguarded.clear();
-    return [...new Set([...running, ...this.leftWork.members()])];
+    return [...new Set([...running, ...this.leftWork.members(), ...this.openStarts.members()])];
   }
 
   /** Units without a process that are active, or whose stop has not succeeded. Without an answer, all are active. */

@@ -248,6 +248,7 @@ export class ServiceStops {
     if (place !== undefined)
       await (this.#services.get(name)?.orders?.judged() ?? this.#endNotedOrders(name, place));
     await this.#services.get(name)?.delegation?.verifyEnded();
+    await this.#places.openStarts.judge(name);
     await this.#places.leftWork.verifyEnded(name);
     await this.#services.get(name)?.guard.end();
     this.#services.delete(name);

@@ -68,7 +68,7 @@ async function judge(deps: NoteDeps, name: string, call: Request, isOfMonitor: b
   const member = { name, runtimeDirectory: deps.runtimeDirectory, warn };
   const order = await orderIn(
     call,
-    { own: packageUnitsOf(spec), since, mayQueue: !spec.mayNotQueue },
+    { own: packageUnitsOf(spec), since, mayQueue: !spec.mayNotQueue, isOfMonitor },
     member,
   );
   if (order === null) return;
@@ -92,6 +92,8 @@ export function requesterOf(deps: NoteDeps, spec: ResourceSpec): Requester {
     lasts: 2 * spec.startTimeout,
     ofOthers: unitsOfOthers(records, name),
     warn: (text) => deps.onTrouble(name, text),
+    mayOrder: !spec.mayNotOrder || !givesOwnOrders(spec),
+    spelt: isPackagedStorage(spec) ? undefined : () => callsOfScript(spec).then(unitsStartedBy),
     seen({ units: askedUnits, guessed: guessedUnits, tasks: pulledTasks }) {
       // An agent of storage may bring up a daemon that serves the whole machine.
       const more = isStorage(spec) ? {} : { askedUnits, guessedUnits, pulledTasks };
@@ -110,6 +112,7 @@ export function requesterOfMonitors(deps: NoteDeps, spec: ResourceSpec, cgroup: 
     cgroup,
     tag: 0,
     lasts: Number.POSITIVE_INFINITY,
+    spelt: undefined,
     seen(found) {
       if (found.units.length > 0) requester.seen(found);
     },

@@ -314,3 +314,32 @@ test("a skipped task of the early boot is no order for a unit that has a followe
     null,
   );
 });
+
+test("G14: a follower is an order although the end of its unit takes long", async (t) => {
+  const slow = server("OnSuccess=demo.service")
+    .replace("sleep 1000", `sh -c 'trap "" TERM; sleep 1000'\nTimeoutStopSec=1000`)
+    .replace("always", "no");
+  t.after(() => machine.tryRun(["systemctl", "kill", "-sKILL", "front"]));
+  await bootWith(t, { "front.service": slow }, ["front"]);
+  const driver = newDriver();
+  for (const call of ["kill front", "stop --no-block front"]) {
+    const answer = await driver.ask("start", await withoutWord(thrice(`systemctl ${call}`)));
+    assert.match(String(answer.value), /start demo\.service/, call);
+    assert.equal((await driver.ask("stop")).value, null);
+  }
+});
+
+test("G14: so is a server that begins with any other call, although no setting leads to it", async (t) => {
+  const front = server("").replace("Restart=", "ExecReload=systemctl start demo\nRestart=");
+  await bootWith(t, { "front.service": front }, ["front"]);
+  const answer = await newDriver().ask("start", await withoutWord("systemctl reload front"));
+  assert.match(String(answer.value), /start demo\.service.*Only its time ties/);
+});
+
+test("G14: a command is refused if a server follows the unit that it stops", async (t) => {
+  await bootWith(t, { "front.service": server("OnSuccess=demo.service") }, ["front"]);
+  const driver = newDriver();
+  await driver.ask("start", command("systemctl stop front; sleep 1000"));
+  await until("the refusal", () => driver.exits.length > 0);
+  assert.match(driver.exits[0]!.why, /it has systemd run demo\.service,/);
+});

@@ -1,0 +1,140 @@
+/** The units that have begun since some time, and for which nothing shows who has wanted them (G14). */
+import { existsSync } from "node:fs";
+import { basename } from "node:path";
+import { setTimeout as wait } from "node:timers/promises";
+import type { Millis } from "../../../consensus/core/types.ts";
+import { bootNow } from "../../../network/kernel/clock.ts";
+import { hasOwnGuard } from "../reserved.ts";
+import { hasBootedBy } from "../systemctl.ts";
+import { monotonicNow, plainStates, runs, type UnitState } from "../unit.ts";
+import { isOfBoot } from "../unitstate.ts";
+import { isOrder, namesToRestart, reachOf } from "./askedunits.ts";
+import {
+  beginningOf,
+  isLogin,
+  isMachinesOwn,
+  isOfSystem,
+  isOwnHelper,
+  isTransient,
+  isTrigger,
+} from "./begununits.ts";
+import { type Call, type HeardCall, recentCalls } from "./calls.ts";
+import { followersAmong, isOfBus, madeBy, possibleCauses, unexplained } from "./causes.ts";
+import { unitsEnabledSince } from "./enabledunits.ts";
+import { populatedUnits, unitsListed } from "./livingunits.ts";
+import { maySkipBoot, ranBefore } from "./runhistory.ts";
+
+/** A member's call explains nothing later, because its next start makes the same call again. */
+const OF_MEMBER_MS: Millis = 1000;
+/** A job may wait long for its turn. */
+const OF_STRANGER_MS: Millis = 90_000;
+/** The times of files are this coarse. */
+const TICK_MS: Millis = 20;
+/** How long a call's end is awaited, and then what systemd does on its own in answer. */
+const CALL_MS: Millis = 30_000;
+const ECHO_MS: Millis = 200;
+
+export const BY_TIME =
+  ". Only its time ties that unit to the member; if another program has started it, run leasehold retry";
+
+export type Begun = ReadonlyMap<string, UnitState>;
+
+export const isTask = ({ type, remainsAfterExit }: UnitState): boolean =>
+  type === "oneshot" && !remainsAfterExit;
+
+/** A task at work ends by itself. One that has ended is listed only for what it has left. */
+export const mayOutlast = (state: UnitState): boolean => !(isTask(state) && state.busy);
+
+/** The calls that may have started a unit since that time of the boot-time clock. */
+export const callsSince = (begunAt: Millis): HeardCall[] =>
+  recentCalls().filter(
+    (call) =>
+      call.begunAt >= begunAt - (call.isWatched ? OF_MEMBER_MS : OF_STRANGER_MS) ||
+      existsSync(`/proc/${call.pid}`),
+  );
+
+/** Without those that the boot would have started anyway. `from` is by systemd's clock. */
+async function begunSince(from: Millis, listed: ReadonlyMap<string, boolean>): Promise<Begun> {
+  const wallTime = Date.now() - monotonicNow() + from - TICK_MS;
+  const mayBeNew = (unit: string): boolean =>
+    unit.endsWith(".service")
+      ? listed.get(unit) === true || (beginningOf(unit) ?? wallTime) >= wallTime
+      : isTrigger(unit) || (unit.endsWith(".target") && !isOfBoot(unit));
+  const units = [...new Set([...listed.keys(), ...populatedUnits().keys()])].filter(
+    (unit) =>
+      mayBeNew(unit) && !(isLogin(unit) || isOwnHelper(unit) || hasOwnGuard(unit) || ranBefore(unit, from)),
+  );
+  const begun = new Map<string, UnitState>();
+  for (const [unit, state] of units.length === 0 ? [] : await plainStates(units)) {
+    const isNew = state.startedAt >= from || (state.busy && !runs(state) && state.active !== "deactivating");
+    if (!isNew || state.wasRestarted || isOfSystem(unit, state) || isOfBus(state)) continue;
+    if (!isMachinesOwn(unit, state)) begun.set(unit, state);
+    else if (
+      (await hasBootedBy(from)) &&
+      ((await unitsEnabledSince(from)).includes(unit) || (await maySkipBoot(unit, state, from)))
+    )
+      begun.set(unit, { ...state, wantedBy: state.wantedBy.filter((each) => !isOfBoot(each)) });
+  }
+  return begun;
+}
+
+/** Whether the call has that unit among its words. Pure. */
+export const mentions = (words: readonly string[], unit: string): boolean =>
+  words.some((word) => [unit, unit.replace(/\.service$/, "")].includes(word.replace(/^string:/, "")));
+
+async function askedAmong(begun: Begun, calls: readonly Call[]): Promise<string[]> {
+  const made = [...begun].map(([unit, state]) => ({ unit, state, isTransient: isTransient(unit) }));
+  const asked = calls.flatMap((call) => madeBy(call, made));
+  for (const { words } of new Map(calls.map((call) => [call.words.join(" "), call])).values()) {
+    const order = isOrder(words) ? words : ["systemctl", "start", ...namesToRestart(words)];
+    // systemd refuses the question about a name that is none.
+    asked.push(
+      ...(await reachOf(order, 0).then(
+        ({ units }) => units,
+        () => [],
+      )),
+    );
+  }
+  return asked;
+}
+
+/** The end of another unit explains a task or a report, and anything if that end was asked for. */
+async function followingAmong(begun: Begun, calls: readonly Call[], from: Millis): Promise<string[]> {
+  const tasks = [...begun].flatMap(([unit, state]) => (isTask(state) ? unit : []));
+  const isUnasked = (unit: string): boolean => !calls.some(({ words }) => mentions(words, unit));
+  return [
+    ...(await followersAmong(tasks, (unit) => begun.has(unit), from)),
+    ...(await followersAmong([...begun.keys()], isUnasked, from)),
+  ];
+}
+
+/**
+ * `begunAt` is by the boot-time clock. If the question is what `own` has led to, neither that call nor one of the units
+ * that it names explains anything. Throws if systemd does not answer.
+ */
+export async function unitsWithoutCause(begunAt: Millis, own: readonly string[] = []): Promise<Begun> {
+  const from = monotonicNow() - (bootNow() - begunAt);
+  const listed = await unitsListed();
+  const begun = await begunSince(from, listed);
+  if (begun.size === 0) return begun;
+  const calls = callsSince(begunAt).filter(
+    ({ words, cgroup }) => words.join(" ") !== own.join(" ") && !mentions(own, basename(cgroup)),
+  );
+  const caused = [...(await askedAmong(begun, calls)), ...(await followingAmong(begun, calls, from))];
+  const left = new Map([...begun].filter(([unit]) => !caused.includes(unit)));
+  const causes = await possibleCauses(left, [...listed.keys()], from);
+  const units = unexplained(left, causes, new Set()).filter((unit) => !unit.endsWith(".target"));
+  return new Map(units.map((unit) => [unit, left.get(unit)!]));
+}
+
+export type OwnCall = Pick<Call, "words" | "begunAt"> & { readonly pid?: number | undefined };
+
+/** Those that have begun during a call and may last, although no setting leads to them. Throws as the above. */
+export async function unitsBeside({ words, pid, begunAt }: OwnCall): Promise<string[]> {
+  // Of an earlier daemon's time, nobody knows what strangers have asked for.
+  if (!recentCalls().some((call) => call.begunAt === begunAt && `${call.words}` === `${words}`)) return [];
+  while (existsSync(`/proc/${pid}`) && bootNow() < begunAt + CALL_MS) await wait(ECHO_MS);
+  await wait(ECHO_MS);
+  const begun = [...(await unitsWithoutCause(begunAt, words))];
+  return begun.flatMap(([unit, state]) => (mayOutlast(state) ? unit : []));
+}

@@ -1,0 +1,135 @@
+/** A call of systemd that the watcher is too late to read is made up for by what has begun (G14). */
+import assert from "node:assert/strict";
+import { afterEach, test } from "node:test";
+import { setTimeout as wait } from "node:timers/promises";
+import { machine, newDriver, until } from "./machine.ts";
+import { command, MARKING, script } from "./members.ts";
+import { install, LISTED, withoutWord } from "./orders.ts";
+
+/** As on the busiest machine, the watcher gets no turn while these calls last. */
+const unseen = (calls: string): string =>
+  `pkill -STOP -f '^call-watcher'; ${calls}; sleep 0.05; pkill -CONT -f '^call-watcher'`;
+
+/** A program that no text shows. */
+async function helper(text: string): Promise<string> {
+  await machine.write("/run/helper", `system q(${text})`);
+  return "perl /run/helper";
+}
+
+const START_DEMO = "/bin/systemctl start demo";
+const BY_TIME = /demo\.service.*Only its time ties that unit to the member/;
+const stateOf = async (unit: string): Promise<string> =>
+  (await machine.tryRun(["systemctl", "is-active", unit])).stdout.trim();
+
+afterEach(() => machine.tryRun(["pkill", "-CONT", "-f", "^call-watcher"]));
+
+test("G14: with hard proofs, a script or unit is refused for a call that was missed", async () => {
+  const start = await helper(unseen(START_DEMO));
+  await install(start);
+  const driver = newDriver();
+  for (const order of [await withoutWord(start), LISTED]) {
+    assert.match(String((await driver.ask("start", order)).value), BY_TIME);
+    assert.equal((await driver.ask("stop")).value, null);
+    assert.equal(await stateOf("demo"), "inactive");
+  }
+});
+
+test("G14: so is a command, and a script that relies on its guard", async () => {
+  const start = await helper(unseen(START_DEMO));
+  const soft = await script(`${MARKING[0]}; ${start}`, MARKING[1], MARKING[2]);
+  for (const order of [command(`${start}; sleep 1000`), soft]) {
+    const driver = newDriver();
+    await driver.ask("start", order);
+    await until("the refusal", () => driver.exits.length > 0);
+    assert.match(driver.exits[0]!.why, BY_TIME);
+    assert.equal((await driver.ask("stop")).value, null);
+    assert.equal(await stateOf("demo"), "inactive");
+  }
+});
+
+test("G14: that holds for a timer, a transient unit, a queued one, and a start that fails", async (t) => {
+  const write = (name: string, text: string) => machine.write(`/etc/systemd/system/${name}`, text);
+  await write("demo.timer", "[Timer]\nOnActiveSec=1d\n");
+  await write("slow.service", "[Service]\nType=oneshot\nExecStart=sleep 1000\n");
+  await write("queued.service", "[Unit]\nAfter=slow.service\n[Service]\nExecStart=sleep 1000\n");
+  await machine.run(["systemctl", "start", "--no-block", "slow"]);
+  t.after(() => machine.tryRun(["systemctl", "stop", "queued", "slow"]));
+  const driver = newDriver();
+  for (const [call, unit, end] of [
+    ["systemctl start demo.timer", "demo.timer", ""],
+    ["systemd-run -q -u made sleep 1000", "made.service", ""],
+    ["systemctl start --no-block queued", "queued.service", ""],
+    ["systemctl enable --now demo", "demo.service", ""],
+    [START_DEMO, "demo.service", "; exit 1"],
+  ] as const) {
+    const answer = await driver.ask("start", await withoutWord((await helper(unseen(call))) + end));
+    assert.ok(String(answer.value).includes(`start ${unit}`), `${call}: ${answer.value}`);
+    assert.equal((await driver.ask("stop")).value, null);
+    assert.equal(await stateOf(unit), "inactive");
+  }
+});
+
+test("G14: a stop does not overtake the missed call of a daemon that the start has left", async () => {
+  const later = `until [ -e /run/now ]; do sleep 0.02; done; ${await helper(unseen(START_DEMO))}; rm /run/now`;
+  const driver = newDriver();
+  assert.equal((await driver.ask("start", await withoutWord(`(${later}) >/dev/null 2>&1 &`))).value, null);
+  await machine.run(["sh", "-c", ": >/run/now; while [ -e /run/now ]; do sleep 0.01; done"]);
+  assert.equal((await driver.ask("stop")).value, null);
+  assert.equal(await stateOf("demo"), "inactive");
+});
+
+test("G14: a watcher that stays frozen misses nothing either", async () => {
+  const start = await helper(`pkill -STOP -f '^call-watcher'; ${START_DEMO}`);
+  assert.match(String((await newDriver().ask("start", await withoutWord(start))).value), BY_TIME);
+});
+
+test("a missed call is no order beside units whose cause is known", async (t) => {
+  const write = (name: string, text: string) => machine.write(`/etc/systemd/system/${name}`, text);
+  await write("job.path", "[Path]\nPathExists=/run/job\n");
+  await write("job.service", "[Unit]\nWants=aide.service\n[Service]\nExecStart=sleep 1000\n");
+  await write("aide.service", "[Service]\nExecStart=sleep 1000\n");
+  await write("asked.service", "[Service]\nExecStartPre=sleep 1\nExecStart=sleep 1000\n");
+  await machine.run(["systemctl", "start", "job.path", "demo"]);
+  t.after(() => machine.tryRun(["sh", "-c", "rm /run/job; systemctl stop job.path job aide asked"]));
+  const start = await helper(
+    `: >/run/begun; until [ -e /run/now ]; do sleep 0.02; done; ${unseen(": >/run/job; systemctl is-active demo")}`,
+  );
+  const driver = newDriver();
+  const answer = driver.ask("start", await withoutWord(start));
+  const stranger = "until rm /run/begun; do sleep 0.02; done; systemctl start asked; : >/run/now";
+  await machine.run(["sh", "-c", stranger]);
+  assert.equal((await answer).value, null);
+  await wait(2000);
+  assert.deepEqual(driver.exits, []);
+  assert.deepEqual(await Promise.all(["job", "aide", "asked"].map(stateOf)), ["active", "active", "active"]);
+});
+
+test("after its start, a member does not answer for a stranger's missed call", async () => {
+  const driver = newDriver();
+  await driver.ask("start", { spec: { ...command("sleep 1000").spec, startTimeout: 1000 } });
+  await wait(7000);
+  await machine.write("/run/stranger", unseen(START_DEMO));
+  await machine.run(["sh", "/run/stranger"]);
+  await wait(2000);
+  assert.deepEqual(driver.exits, []);
+  assert.equal(await stateOf("demo"), "active");
+});
+
+test("G14: the next daemon makes up for a call between two daemons, whether it adopts or stops", async () => {
+  const call = await helper(`until [ -e /run/now ]; do sleep 0.02; done; ${START_DEMO}; rm /run/now`);
+  const between =
+    "pkill -KILL -f '[u]nitdriver'; sleep 0.3; : >/run/now; while [ -e /run/now ]; do sleep 0.02; done";
+  for (const order of [command(`${call}; sleep 1000`), await withoutWord(`(${call}) >/dev/null 2>&1 &`)])
+    for (const adopts of [true, false]) {
+      assert.equal((await newDriver().ask("start", order)).value, null);
+      await machine.run(["sh", "-c", between]);
+      const next = newDriver();
+      if (adopts) {
+        await next.ask("start", { ...order, adopt: true });
+        await until("the refusal", () => next.exits.length > 0);
+        assert.match(next.exits[0]!.why, BY_TIME);
+      }
+      assert.equal((await next.ask("stop")).value, null);
+      assert.equal(await stateOf("demo"), "inactive");
+    }
+});
