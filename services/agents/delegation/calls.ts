@@ -88,8 +88,7 @@ ${PERL_CALL_COUNT}
 sub newest { return get('/proc/loadavg') =~ /(\d+)$/ ? ($1 - 32 .. $1) : () }
 sub search {
   my ($until) = @_;
-  for my $place (@searched, @searched ? $users : (), '${ANYWHERE}') {
-    next if $place eq '${ANYWHERE}' && $unread <= 0 && !$is_searched{$place};
+  for my $place ($unread > 0 || $is_searched{'${ANYWHERE}'} ? '${ANYWHERE}' : (), @searched, @searched ? $users : ()) {
     for my $pid (reverse($place eq '${ANYWHERE}' ? newest() : processes($place))) {
       return if clock() > $until;
       next if get("/proc/$pid/comm") !~ /^(${CLIENTS.join("|")})(: client)?$/;
@@ -99,7 +98,7 @@ sub search {
       next if $words !~ m{^[^\0]*(${CLIENTS.join("|")})\0};
       my $cgroup = $place eq $users ? cgroup_by_tag($pid) : $place or next;
       next if $seen{$pid}{$cgroup} eq $words;
-      # A member's call may have begun after the look at its cgroup.
+      # A member's call may end before the look at its cgroup.
       for my $each ($place eq '${ANYWHERE}' ? grep { $is_searched{$_} } callers_of($pid) : (), $cgroup) {
         syswrite(STDOUT, line_of($pid, $each, $words)) if $seen{$pid}{$each} ne $words;
         $seen{$pid}{$each} = $words;
@@ -223,11 +222,15 @@ let recent: readonly HeardCall[] = [];
 /** Anybody's latest calls that may change a unit. The watcher reads them only while it watches some member. */
 export const recentCalls = (): readonly HeardCall[] => recent;
 
+/** Each is told when those have changed. */
+export const afterRecentCalls = new Set<() => void>();
+
 function remember(call: Call, isWatched: boolean): void {
   const isKnown = recent.some(({ pid, words }) => pid === call.pid && `${words}` === `${call.words}`);
   // A call whose caller has ended may be a member's, and explains nothing.
-  if (mayChangeUnits(call.words) && !isKnown && (isWatched || call.cgroup !== ""))
-    recent = [...recent, { ...call, isWatched }].slice(-RECENT_MAX);
+  if (!mayChangeUnits(call.words) || isKnown || (!isWatched && call.cgroup === "")) return;
+  recent = [...recent, { ...call, isWatched }].slice(-RECENT_MAX);
+  for (const tell of afterRecentCalls) tell();
 }
 
 function hear(line: string): void {

@@ -12,9 +12,9 @@ const START_MS: Millis = 10_000;
 
 type Ties = Pick<UnitState, "wantedBy" | "triggers">;
 
-/** Any program may use the bus, and `systemctl --machine` needs a bridge to it. */
-export const isOfBus = ({ type, command }: UnitState): boolean =>
-  type === "dbus" || command.includes("systemd-stdio-bridge");
+/** Any program may have the bus start a package's helper, and `systemctl --machine` needs a bridge to it. */
+export const isOfBus = ({ type, command, isSites, file }: UnitState): boolean =>
+  (type === "dbus" && !isSites && file !== "disabled") || command.includes("systemd-stdio-bridge");
 
 /** The transient units of that call. A newer systemd names one after its client. Pure. */
 export const madeBy = ({ words, pid }: Call, units: readonly Omit<BegunUnit, "isRestart">[]): string[] =>

@@ -40,13 +40,14 @@ import {
   unitsAtWork,
 } from "./begununits.ts";
 import { type Call, type Miss, UNWATCHED, watchCalls } from "./calls.ts";
+import { describeDisabled, disableSince } from "./enabledunits.ts";
 import { engineOf, pathOf } from "./engines.ts";
 import { guestServerAskedBy } from "./guests.ts";
 import { laterGuestIn } from "./laterguests.ts";
 import { type Asked, LAUNCH_MS, refuseLaunched } from "./launchedwork.ts";
 import { launcherAskedBy, launcherCalledBy, launcherOfUnread, objectionTo } from "./launchers.ts";
 import type { LeftWork } from "./leftwork.ts";
-import { MissedCalls } from "./missedcalls.ts";
+import { type InferredCall, MissedCalls } from "./missedcalls.ts";
 import { CLIENT_FOLDERS, containerNamedBy } from "./namedcontainers.ts";
 import { ownServerTest } from "./ownservers.ts";
 import { servicesOrderedBy } from "./supervised.ts";
@@ -259,7 +260,7 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
       asked.set(server, {
         since: earlier?.since ?? (isEarly ? watchedFrom : calledAt),
         services: [...new Set([...(earlier?.services ?? []), ...servicesOrderedBy(call, ids?.[0])])],
-        askings: [...(earlier?.askings ?? []), { text, user: ids?.[0] }],
+        askings: [...(earlier?.askings ?? []), { text, user: ids?.[0], isSeen: phase !== "stop" }],
         isUnread: call.length === 1 || earlier?.isUnread === true,
       });
       news.abort();
@@ -283,6 +284,11 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
   const watches = watched.cgroups.map((cgroup) =>
     watchCalls(cgroup, { tag, youth, until, listener: called }, over.signal),
   );
+  const undoEnabling = ({ words, begunAt }: InferredCall): Promise<void> =>
+    disableSince(words.slice(2), monotonicNow() - (bootNow() - begunAt)).then(
+      (units) => units.forEach((unit) => void watched.warn(describeDisabled(unit))),
+      (error) => watched.warn(`what it may have enabled may start at boot: ${messageOf(error)}`),
+    );
   const byTime = new Set([UNFORESEEN]);
   const missed = new MissedCalls(
     {
@@ -297,7 +303,9 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
       heard(call) {
         byTime.add(call.words.join(" "));
         called({ ...call, phase: "start" });
+        if (call.words[1] === "enable") void undoEnabling(call);
       },
+      foresaw: (each) => add(`ahead ${each.unit}`, async () => [each]),
     },
     over.signal,
   );

@@ -98,21 +98,22 @@ async function workOf(
   return lasting;
 }
 
-const TYPES = /\s(send|send-k\S*|paste\S*|stuff|process)(\s|$)/;
-
-/** Whether the call types into a server of no member. A program there may read that at any later time. */
-export async function typesIntoMachines(
+/** Whether a call has gone to a tmux or screen of no member. Those have many ways to act on it at any later time. */
+async function ordersFromMachines(
   launcher: Launcher,
-  asking: Asking,
+  { askings }: Request,
   runtimeDirectory: string,
 ): Promise<boolean> {
-  if (!TYPES.test(asking.text)) return false;
+  const seen = askings.filter(({ text, isSeen }) => isSeen && text !== launcher.name);
+  if (seen.length === 0) return false;
   const servers = (await allProcesses(runtimeDirectory)).filter(({ program }) =>
     launcher.server?.test(program),
   );
   const machines = servers.flatMap(({ pid, member }) => (member === null ? pid : []));
   const members = servers.flatMap(({ pid, member }) => (member === null ? [] : pid));
-  return allGoTo(launcher.name, { own: machines, others: members }, [asking]) === true;
+  // Without its caller, a socket's name may also be that of another user's server.
+  const known = seen.filter(({ user }) => user !== undefined || members.length === 0);
+  return known.some((asking) => allGoTo(launcher.name, { own: machines, others: members }, [asking]));
 }
 
 /**
@@ -142,7 +143,10 @@ export async function refuseLaunched(asked: Asked, watched: Watched): Promise<st
       const ordered = await workOfOrder(order, atOnce.length > 0 ? 1 : RETRY_LOOKS);
       const refusal = refusalOf(server, "a program") + (isUnread ? UNREAD : "");
       if (atOnce.length > 0) return [{ ...ordered, refusal, processes: atOnce }];
-      return ordered === null ? [] : [{ ...ordered, refusal }];
+      if (ordered !== null) return [{ ...ordered, refusal }];
+      return (await ordersFromMachines(server, request, runtimeDirectory))
+        ? [{ refusal, processes: [] }]
+        : [];
     }),
   );
   const refusal = found.flat()[0]?.refusal;

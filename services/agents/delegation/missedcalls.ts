@@ -2,21 +2,28 @@
  * Makes up for a call of systemd that the watcher was too late to read (G14). A unit that has begun beside it without
  * a known cause counts as asked for by each member that is starting.
  */
-import { rmSync } from "node:fs";
 import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
+import { hasOwnGuard } from "../reserved.ts";
 import { hasSystemd } from "../systemctl.ts";
 import { monotonicNow } from "../unit.ts";
+import { type BegunUnit, isOfSystem } from "./begununits.ts";
 import { type Call, type CallWatch, type Miss, settleCalls, watchCalls } from "./calls.ts";
 import { LAUNCH_MS } from "./launchedwork.ts";
-import { fileOfOpenStart, noteOpenStart } from "./openstarts.ts";
+import { dropNote, keepNoted, type Start } from "./openstarts.ts";
 import { noteRuns } from "./runhistory.ts";
-import { callsSince, type OwnCall, unitsBeside, unitsWithoutCause } from "./uncausedunits.ts";
+import { namedBy, setOffBy } from "./setoff.ts";
+import {
+  callsSince,
+  isTask,
+  linksWithoutCause,
+  type OwnCall,
+  stopsWithoutCause,
+  unitsBeside,
+  unitsWithoutCause,
+} from "./uncausedunits.ts";
 import { isUsersOrder, userUnitsBegunSince } from "./userunits.ts";
-
-/** How long the verdict on a call that was read may take. */
-const VERDICT_MS: Millis = 2000;
 
 export interface InferredCall extends Pick<Call, "words" | "ids" | "begunAt"> {
   readonly isInferred: true;
@@ -33,9 +40,11 @@ export interface Suspect extends Pick<CallWatch, "tag" | "youth" | "until"> {
   /** The units that its text starts. */
   spelt(): Promise<readonly string[]>;
   heard(call: InferredCall): void;
+  /** That server follows an end that an `unclear` call has asked for. */
+  foresaw?(unit: BegunUnit): void;
 }
 
-/** The calls that would explain what has begun. Each is dated by its unit. */
+/** The calls that would explain what has happened since that time. */
 async function callsFor(begunAt: Millis): Promise<InferredCall[]> {
   const toBootTime = bootNow() - monotonicNow();
   const ofSystem = [...(await unitsWithoutCause(begunAt))].map(([unit, { startedAt }]) => ({
@@ -51,7 +60,12 @@ async function callsFor(begunAt: Millis): Promise<InferredCall[]> {
       begunAt,
     }),
   );
-  return [...ofSystem, ...ofUsers].map((call) => ({ ...call, isInferred: true }));
+  const callOf = (verb: string) => (unit: string) => ({ words: ["systemctl", verb, unit], ids: [], begunAt });
+  const others = [
+    ...(await stopsWithoutCause(begunAt)).map(callOf("stop")),
+    ...(await linksWithoutCause(begunAt)).map(callOf("enable")),
+  ];
+  return [...ofSystem, ...ofUsers, ...others].map((call) => ({ ...call, isInferred: true }));
 }
 
 let looking: Promise<unknown> = Promise.resolve();
@@ -74,9 +88,6 @@ function sharedCallsFor(since: Millis): Promise<InferredCall[]> {
 
 export class MissedCalls {
   static readonly #all = new Set<MissedCalls>();
-  /** The files of the starts that are open. */
-  static #noted = new Set<string>();
-  static #isRenewing = false;
   readonly #suspect: Suspect;
   readonly #over: AbortSignal;
   readonly #beganAt = bootNow();
@@ -99,73 +110,52 @@ export class MissedCalls {
     const { tag, youth, until } = suspect;
     const watch = { tag, youth, until, listener() {}, missed: (miss: Miss) => this.#missed(miss) };
     for (const cgroup of suspect.cgroups) void watchCalls(cgroup, watch, ended.signal);
+    const note: Start = {
+      name: suspect.name,
+      runtimeDirectory: suspect.runtimeDirectory,
+      beganAt: this.#beganAt,
+      openSince: (judgedUntil) => this.#since ?? (this.#isStarting() ? judgedUntil : null),
+    };
     over.addEventListener("abort", async () => {
       await this.#counted();
       MissedCalls.#all.delete(this);
       ended.abort();
-      MissedCalls.#dropNotes();
+      dropNote(note);
     });
-    if (!this.#isOpen()) return;
-    this.#note(this.#beganAt);
-    if (!MissedCalls.#isRenewing) void MissedCalls.#renewNotes();
-  }
-
-  #isOpen(): boolean {
-    return !this.#suspect.mayOrder && (this.#isStarting() || this.#since !== null);
-  }
-
-  get #file(): string {
-    return fileOfOpenStart(this.#suspect.runtimeDirectory, this.#suspect.name);
-  }
-
-  #note(judgedUntil: Millis): void {
-    MissedCalls.#noted.add(this.#file);
-    noteOpenStart(this.#file, Math.max(this.#beganAt, Math.min(judgedUntil, this.#since ?? judgedUntil)));
-  }
-
-  static #dropNotes(): void {
-    const open = new Set([...MissedCalls.#all].flatMap((each) => (each.#isOpen() ? each.#file : [])));
-    for (const file of MissedCalls.#noted) if (!open.has(file)) rmSync(file, { force: true });
-    MissedCalls.#noted = open;
-  }
-
-  static async #renewNotes(): Promise<void> {
-    MissedCalls.#isRenewing = true;
-    while (MissedCalls.#noted.size > 0) {
-      await wait(LAUNCH_MS, null, { ref: false });
-      const askedAt = bootNow();
-      if (await settleCalls())
-        for (const each of MissedCalls.#all) if (each.#isOpen()) each.#note(askedAt - VERDICT_MS);
-      MissedCalls.#dropNotes();
-    }
-    MissedCalls.#isRenewing = false;
+    if (!suspect.mayOrder) keepNoted(note);
   }
 
   /** Resolves once each call so far is read or made up for. Throws if systemd does not answer. */
   async settled(): Promise<void> {
     await this.#counted();
-    await Promise.all([this.#look(), ...this.#unclear.values()]);
+    await this.#look();
+    await Promise.all(this.#unclear.values());
   }
 
   /** Takes a call that was read, but whose words do not say what it starts. */
   unclear(call: OwnCall): void {
     const text = call.words.join(" ");
     if (this.#unclear.has(text)) return;
-    const tell = (unit: string): void =>
-      this.#suspect.heard({
-        words: ["systemctl", "start", unit],
-        ids: [],
-        begunAt: call.begunAt,
-        isInferred: true,
-      });
-    const told = unitsBeside(call).then(
-      (units) => units.map(tell),
-      () => this.#missed({ since: call.begunAt, phase: "start" }),
-    );
+    const told = this.#explain(call).catch(() => this.#missed({ since: call.begunAt, phase: "start" }));
     this.#unclear.set(
       text,
       told.finally(() => this.#unclear.delete(text)),
     );
+  }
+
+  async #explain(call: OwnCall): Promise<void> {
+    const { begunAt } = call;
+    const tell = (unit: string): void =>
+      this.#suspect.heard({ words: ["systemctl", "start", unit], ids: [], begunAt, isInferred: true });
+    (await unitsBeside(call)).forEach(tell);
+    const named = namedBy(call.words);
+    if (Object.values(named).flat().length === 0) return;
+    const { begun, ahead } = await setOffBy(named, monotonicNow() - (bootNow() - begunAt));
+    for (const [unit, state] of [...begun, ...ahead]) {
+      if (hasOwnGuard(unit) || isOfSystem(unit, state)) continue;
+      if (isTask(state) || begun.some(([each]) => each === unit)) tell(unit);
+      else this.#suspect.foresaw?.({ unit, state, isRestart: false, isTransient: false });
+    }
   }
 
   #isStarting(): boolean {
@@ -200,7 +190,12 @@ export class MissedCalls {
       if (since === null) return;
       for (const call of await sharedCallsFor(since)) {
         const text = call.words.join(" ");
-        if (call.begunAt < since || this.#told.has(text) || (await this.#isAnothers(call))) continue;
+        if (
+          (call.words[1] === "start" && call.begunAt < since) ||
+          this.#told.has(text) ||
+          (await this.#isAnothers(call))
+        )
+          continue;
         this.#told.add(text);
         this.#suspect.heard(call);
       }

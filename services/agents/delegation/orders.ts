@@ -7,24 +7,17 @@ import { hasOwnGuard } from "../reserved.ts";
 import { hasSystemd, systemctl } from "../systemctl.ts";
 import { monotonicNow, plainStates, type UnitState } from "../unit.ts";
 import { isOfBoot, listProperty, property } from "../unitstate.ts";
-import {
-  makesLastingUnit,
-  makesUnit,
-  namesToLink,
-  namesToRestart,
-  namesToStart,
-  namesToStop,
-  unitsStartedBy,
-} from "./askedunits.ts";
+import { makesLastingUnit, makesUnit, namesToLink, namesToStart, unitsStartedBy } from "./askedunits.ts";
 import { isHelper, isOfSystem } from "./begununits.ts";
 import { allLinks, disableSince, type Link } from "./enabledunits.ts";
-import { LAUNCH_MS, refuseLaunched, typesIntoMachines } from "./launchedwork.ts";
+import { LAUNCH_MS, refuseLaunched } from "./launchedwork.ts";
 import { type Launcher, launcherAskedBy, launcherCalledBy, launcherOfUnread, OF_USERS } from "./launchers.ts";
 import type { Request, Requester } from "./requests.ts";
 import { maySkipBoot, noteJobs } from "./runhistory.ts";
+import { namedBy } from "./setoff.ts";
 import { skippedBelow } from "./skippedunits.ts";
 import { servicesOrderedBy } from "./supervised.ts";
-import { BY_TIME, unitsBeside } from "./uncausedunits.ts";
+import { BY_TIME, endOf, unitsBeside } from "./uncausedunits.ts";
 import { describeLaterUnleased, handOver, handOvers, type Unleased } from "./unleased.ts";
 import { isUsersOrder } from "./userunits.ts";
 
@@ -127,25 +120,22 @@ async function orderedAmong(names: readonly string[], { own, since }: Caller): P
 }
 
 /** Those that the call brings up by way of other units. */
-function orderedThrough(words: readonly string[], { own, since }: Caller): Promise<string[]> {
-  const started = namesToStart(words);
-  const restarted = words.some((word) => /restart/i.test(word)) ? started : [];
-  const killed = words.some((word) => /^kill$|(^|\.)Kill(Unit)?$/.test(word)) ? namesToRestart(words) : [];
+async function orderedThrough(call: Request, { own, since }: Caller): Promise<string[]> {
+  const named = namedBy(call.words);
+  if (Object.values(named).flat().length === 0) return [];
+  await endOf(call);
   let links: Promise<Link[]> | undefined;
-  return skippedBelow(
-    { started, restarted: [...restarted, ...namesToRestart(words)], stopped: namesToStop(words), killed },
-    {
-      time: since,
-      isFree: (unit, state) => isFree(unit, state, own),
-      async isNewlyLinked(unit) {
-        links ??= allLinks(since);
-        const all = await links;
-        return (
-          all.some((link) => link.unit === unit && !link.lasts) && !(await startsAtEachBoot(unit, all, since))
-        );
-      },
+  return skippedBelow(named, {
+    time: since,
+    isFree: (unit, state) => isFree(unit, state, own),
+    async isNewlyLinked(unit) {
+      links ??= allLinks(since);
+      const all = await links;
+      return (
+        all.some((link) => link.unit === unit && !link.lasts) && !(await startsAtEachBoot(unit, all, since))
+      );
     },
-  );
+  });
 }
 
 const orderOf = (unit: string, isDirect = true): Unleased => ({
@@ -195,9 +185,8 @@ async function hasLaunched(
     // The watcher reports such a call only when it has given up.
     since: begunAt - (isUnread ? 2 * LAUNCH_MS : 0),
     services: servicesOrderedBy(words, ids[0]),
-    askings: [{ text: words.join(" "), user: ids[0] }],
+    askings: [{ text: words.join(" "), user: ids[0], isSeen: true }],
   };
-  if (await typesIntoMachines(launcher, request.askings[0]!, member.runtimeDirectory)) return true;
   // The member's own stop may end that work, and the refusal holds the group for the rest.
   const watched = { ...member, spec: member, leftWork: { record() {} } };
   return (await refuseLaunched(new Map([[launcher, request]]), watched)) !== null || launcher.name === "run0";
@@ -207,7 +196,7 @@ async function hasLaunched(
 export async function orderIn(call: Request, caller: Caller, member: Member): Promise<Order | null> {
   const { words } = call;
   const named = await orderedAmong([...namesToStart(words), ...namesToLink(words)], caller);
-  const through = named.length > 0 ? named : await orderedThrough(words, caller);
+  const through = named.length > 0 ? named : await orderedThrough(call, caller);
   const isKnown = through.length > 0 || caller.isOfMonitor || makesUnit(words) || isUsersOrder(words);
   const ordered = isKnown ? through : await orderedAmong(await unitsBeside(call), caller);
   const doubt = call.isInferred || !isKnown ? BY_TIME : "";

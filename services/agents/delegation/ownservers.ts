@@ -57,6 +57,8 @@ export interface Asking {
   readonly text: string;
   /** The caller's id, if the watcher has seen it. */
   readonly user?: number | undefined;
+  /** The call was made, and not by a stop. */
+  readonly isSeen?: boolean;
 }
 
 interface Servers {

@@ -1,11 +1,12 @@
 /** The units that have begun since some time, and for which nothing shows who has wanted them (G14). */
-import { existsSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { basename } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { hasOwnGuard } from "../reserved.ts";
-import { hasBootedBy } from "../systemctl.ts";
+import { hasBootedBy, isShuttingDown, systemctl } from "../systemctl.ts";
+import { attempt } from "../tags.ts";
 import { monotonicNow, plainStates, runs, type UnitState } from "../unit.ts";
 import { isOfBoot } from "../unitstate.ts";
 import { isOrder, namesToRestart, reachOf } from "./askedunits.ts";
@@ -23,6 +24,7 @@ import { followersAmong, isOfBus, madeBy, possibleCauses, unexplained } from "./
 import { unitsEnabledSince } from "./enabledunits.ts";
 import { populatedUnits, unitsListed } from "./livingunits.ts";
 import { maySkipBoot, ranBefore } from "./runhistory.ts";
+import { namedBy, withDependants } from "./setoff.ts";
 
 /** A member's call explains nothing later, because its next start makes the same call again. */
 const OF_MEMBER_MS: Millis = 1000;
@@ -33,6 +35,8 @@ const TICK_MS: Millis = 20;
 /** How long a call's end is awaited, and then what systemd does on its own in answer. */
 const CALL_MS: Millis = 30_000;
 const ECHO_MS: Millis = 200;
+/** From the unpacking of a package until it is set up. */
+const INSTALL_MS: Millis = 3_600_000;
 
 export const BY_TIME =
   ". Only its time ties that unit to the member; if another program has started it, run leasehold retry";
@@ -67,7 +71,7 @@ async function begunSince(from: Millis, listed: ReadonlyMap<string, boolean>): P
   const begun = new Map<string, UnitState>();
   for (const [unit, state] of units.length === 0 ? [] : await plainStates(units)) {
     const isNew = state.startedAt >= from || (state.busy && !runs(state) && state.active !== "deactivating");
-    if (!isNew || state.wasRestarted || isOfSystem(unit, state) || isOfBus(state)) continue;
+    if (!isNew || isOfSystem(unit, state) || isOfBus(state)) continue;
     if (!isMachinesOwn(unit, state)) begun.set(unit, state);
     else if (
       (await hasBootedBy(from)) &&
@@ -100,7 +104,7 @@ async function askedAmong(begun: Begun, calls: readonly Call[]): Promise<string[
 
 /** The end of another unit explains a task or a report, and anything if that end was asked for. */
 async function followingAmong(begun: Begun, calls: readonly Call[], from: Millis): Promise<string[]> {
-  const tasks = [...begun].flatMap(([unit, state]) => (isTask(state) ? unit : []));
+  const tasks = [...begun].flatMap(([unit, state]) => (mayOutlast(state) ? [] : unit));
   const isUnasked = (unit: string): boolean => !calls.some(({ words }) => mentions(words, unit));
   return [
     ...(await followersAmong(tasks, (unit) => begun.has(unit), from)),
@@ -108,16 +112,24 @@ async function followingAmong(begun: Begun, calls: readonly Call[], from: Millis
   ];
 }
 
-/**
- * `begunAt` is by the boot-time clock. If the question is what `own` has led to, neither that call nor one of the units
- * that it names explains anything. Throws if systemd does not answer.
- */
-export async function unitsWithoutCause(begunAt: Millis, own: readonly string[] = []): Promise<Begun> {
+interface Question {
+  /** If it asks what this call has led to, neither the call nor one of the units that it names explains anything. */
+  readonly own?: readonly string[];
+  /** Those that an earlier daemon has heard. */
+  readonly earlier?: readonly Call[];
+}
+
+/** `begunAt` is by the boot-time clock. Throws if systemd does not answer. */
+export async function unitsWithoutCause(
+  begunAt: Millis,
+  { own = [], earlier = [] }: Question = {},
+): Promise<Begun> {
   const from = monotonicNow() - (bootNow() - begunAt);
   const listed = await unitsListed();
   const begun = await begunSince(from, listed);
-  if (begun.size === 0) return begun;
-  const calls = callsSince(begunAt).filter(
+  // A shutdown starts units of its own, and ends all others.
+  if (begun.size === 0 || (await isShuttingDown())) return new Map();
+  const calls = [...earlier, ...callsSince(begunAt)].filter(
     ({ words, cgroup }) => words.join(" ") !== own.join(" ") && !mentions(own, basename(cgroup)),
   );
   const caused = [...(await askedAmong(begun, calls)), ...(await followingAmong(begun, calls, from))];
@@ -129,12 +141,42 @@ export async function unitsWithoutCause(begunAt: Millis, own: readonly string[] 
 
 export type OwnCall = Pick<Call, "words" | "begunAt"> & { readonly pid?: number | undefined };
 
+/** Most clients last until systemd has done what they ask. */
+export async function endOf({ pid, begunAt }: OwnCall): Promise<void> {
+  while (existsSync(`/proc/${pid}`) && bootNow() < begunAt + CALL_MS) await wait(ECHO_MS);
+}
+
 /** Those that have begun during a call and may last, although no setting leads to them. Throws as the above. */
 export async function unitsBeside({ words, pid, begunAt }: OwnCall): Promise<string[]> {
   // Of an earlier daemon's time, nobody knows what strangers have asked for.
   if (!recentCalls().some((call) => call.begunAt === begunAt && `${call.words}` === `${words}`)) return [];
-  while (existsSync(`/proc/${pid}`) && bootNow() < begunAt + CALL_MS) await wait(ECHO_MS);
+  await endOf({ words, pid, begunAt });
   await wait(ECHO_MS);
-  const begun = [...(await unitsWithoutCause(begunAt, words))];
+  const begun = [...(await unitsWithoutCause(begunAt, { own: words }))];
   return begun.flatMap(([unit, state]) => (mayOutlast(state) ? unit : []));
+}
+
+/** The services that are stopping, although no call since that time has asked for it. Throws as the above. */
+export async function stopsWithoutCause(begunAt: Millis): Promise<string[]> {
+  const jobs = await systemctl(["list-jobs", "--no-legend", "--full"]);
+  const units = [...jobs.matchAll(/^\s*\d+\s+(\S+\.service)\s+(?:stop|restart)\s/gm)]
+    .map(([, unit = ""]) => unit)
+    .filter((unit) => !(isLogin(unit) || isOwnHelper(unit) || hasOwnGuard(unit)));
+  if (units.length === 0 || (await isShuttingDown())) return [];
+  const named = callsSince(begunAt).map(({ words }) => namedBy(words));
+  const asked = await withDependants(named.flatMap(({ restarted, stopped }) => [...restarted, ...stopped]));
+  return units.filter((unit) => !mentions(asked, unit));
+}
+
+/** Those with a new link to the boot that no call explains. A package enables its new units without one. */
+export async function linksWithoutCause(begunAt: Millis): Promise<string[]> {
+  const calls = callsSince(begunAt);
+  const units = (await unitsEnabledSince(monotonicNow() - (bootNow() - begunAt))).filter(
+    (unit) => !unit.includes("@.") && !hasOwnGuard(unit) && !calls.some(({ words }) => mentions(words, unit)),
+  );
+  const isFresh = (path = ""): boolean =>
+    attempt(() => Date.now() - statSync(path).ctimeMs < INSTALL_MS, true);
+  return [...(units.length === 0 ? [] : await plainStates([...new Set(units)]))].flatMap(
+    ([unit, { isSites, path }]) => (isSites || !isFresh(path) ? unit : []),
+  );
 }

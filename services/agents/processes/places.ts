@@ -144,6 +144,9 @@ export class ServicePlaces {
     ];
     for (const name of this.#unguarded) if (!running.includes(name)) this.forget(name, this.unitOf(name));
     this.#unguarded.clear();
+    // No stop follows for these. One stays open if systemd does not answer.
+    const ended = this.openStarts.members().filter((name) => !running.includes(name));
+    await Promise.allSettled(ended.map((name) => this.openStarts.judge(name)));
     return [...new Set([...running, ...this.leftWork.members(), ...this.openStarts.members()])];
   }
 

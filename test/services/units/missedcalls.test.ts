@@ -47,11 +47,16 @@ test("G14: so is a command, and a script that relies on its guard", async () => 
   }
 });
 
-test("G14: that holds for a timer, a transient unit, a queued one, and a start that fails", async (t) => {
+test("G14: that holds for each kind of unit and call, and for a start that fails", async (t) => {
   const write = (name: string, text: string) => machine.write(`/etc/systemd/system/${name}`, text);
   await write("demo.timer", "[Timer]\nOnActiveSec=1d\n");
   await write("slow.service", "[Service]\nType=oneshot\nExecStart=sleep 1000\n");
   await write("queued.service", "[Unit]\nAfter=slow.service\n[Service]\nExecStart=sleep 1000\n");
+  await write(
+    "retries.service",
+    "[Service]\nRestart=always\nExecStart=sh -c 'mkdir /run/tried || exec sleep 1000'\n",
+  );
+  await write("named.service", "[Service]\nType=dbus\nBusName=org.site.Named\nExecStart=sleep 1000\n");
   await machine.run(["systemctl", "start", "--no-block", "slow"]);
   t.after(() => machine.tryRun(["systemctl", "stop", "queued", "slow"]));
   const driver = newDriver();
@@ -59,6 +64,9 @@ test("G14: that holds for a timer, a transient unit, a queued one, and a start t
     ["systemctl start demo.timer", "demo.timer", ""],
     ["systemd-run -q -u made sleep 1000", "made.service", ""],
     ["systemctl start --no-block queued", "queued.service", ""],
+    ["systemctl start retries; sleep 0.5", "retries.service", ""],
+    ["systemctl start --no-block named", "named.service", ""],
+    ["systemctl enable demo", "demo.service", ""],
     ["systemctl enable --now demo", "demo.service", ""],
     [START_DEMO, "demo.service", "; exit 1"],
   ] as const) {
@@ -132,4 +140,30 @@ test("G14: the next daemon makes up for a call between two daemons, whether it a
       assert.equal((await next.ask("stop")).value, null);
       assert.equal(await stateOf("demo"), "inactive");
     }
+});
+
+test("G14: a missed stop counts for the server that will follow it", async (t) => {
+  const front = "[Unit]\nOnSuccess=demo.service\n[Service]\nExecStart=sleep 1000\nExecStop=sleep 1000\n";
+  await machine.write("/etc/systemd/system/front.service", front);
+  const start = await helper(unseen("/bin/systemctl stop --no-block front"));
+  const end = () => machine.tryRun(["sh", "-c", "systemctl kill -sKILL front; systemctl stop front demo"]);
+  t.after(end);
+  for (const order of [await withoutWord(start), command(`${start}; sleep 1000`)]) {
+    await machine.run(["systemctl", "start", "front"]);
+    const driver = newDriver();
+    const answer = await driver.ask("start", order);
+    await until("the refusal", () => answer.value !== null || driver.exits.length > 0);
+    assert.match(String(answer.value ?? driver.exits[0]?.why), /demo\.service/);
+    assert.equal((await driver.ask("stop")).value, null);
+    await end();
+  }
+});
+
+test("G14: a unit that a command's missed call has enabled is disabled again", async () => {
+  const driver = newDriver();
+  await driver.ask("start", command(`${await helper(unseen("/bin/systemctl enable demo"))}; sleep 1000`));
+  await until("the warning", () =>
+    driver.troubles.some((text) => text.includes("it has enabled demo.service")),
+  );
+  assert.equal((await machine.tryRun(["systemctl", "is-enabled", "demo"])).stdout, "disabled\n");
 });

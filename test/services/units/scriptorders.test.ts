@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { has, machine, newDriver, property, startUserManager, until } from "./machine.ts";
-import { CALLS, MARKING, SYSTEMCTL, script } from "./members.ts";
+import { CALLS, command, MARKING, SYSTEMCTL, script } from "./members.ts";
 import { install, LISTED, ORDERS_DEMO, thrice, withoutWord } from "./orders.ts";
 
 const [SYSTEMD, OBJECT] = ["org.freedesktop.systemd1", "/org/freedesktop/systemd1/unit/demo_2eservice"];
@@ -156,6 +156,7 @@ test("G14: work in another's tmux is an order, and in the member's own it is non
   for (const start of [
     inServer("other"),
     thrice("tmux -L other send-keys later Enter"),
+    thrice("tmux -L other run-shell -b -d 1000 true"),
     null,
     `${mine}; ${thrice(`TMUX=${other},0,0 tmux neww -d sleep 3487`)}`,
     `tmux -S /run/other new -d sleep 3487; ${thrice(`tmux -S ${other} neww -d sleep 3487`)}`,
@@ -164,6 +165,9 @@ test("G14: work in another's tmux is an order, and in the member's own it is non
     assert.match(String((await driver.ask("start", order)).value), /it calls "tmux", .*--force/);
     assert.equal((await driver.ask("stop")).value, null);
   }
+  await driver.ask("start", command(`${thrice("tmux -L other send-keys later Enter")}; sleep 1000`));
+  await until("the command's refusal", () => driver.exits.some(({ why }) => why.includes("it has tmux run")));
+  assert.equal((await driver.ask("stop")).value, null);
   const opening = "for i in $(seq 20); do tmux -L other neww -d sleep 3486; sleep 0.2; done";
   await machine.run(["systemd-run", "sh", "-c", opening]);
   const answer = await driver.ask("start", await withoutWord(`${inServer("own")}; tmux -L own send-keys a`));

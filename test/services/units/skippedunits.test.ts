@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { machine, newDriver, until } from "./machine.ts";
-import { CALLS, command, SYSTEMCTL } from "./members.ts";
+import { CALLS, command, isRunning, SYSTEMCTL } from "./members.ts";
 import { install, LISTED, ORDERS_DEMO, thrice, withoutWord } from "./orders.ts";
 
 test("G14: an enabled unit that the boot skips by a condition is no unit of the boot", async (t) => {
@@ -342,4 +342,28 @@ test("G14: a command is refused if a server follows the unit that it stops", asy
   await driver.ask("start", command("systemctl stop front; sleep 1000"));
   await until("the refusal", () => driver.exits.length > 0);
   assert.match(driver.exits[0]!.why, /it has systemd run demo\.service,/);
+});
+
+test("G14: a task that follows a stop is an order too, because it may leave a daemon", async (t) => {
+  const leaves = "[Service]\nType=oneshot\nKillMode=process\nExecStart=setsid -f sleep 3471\n";
+  await bootWith(t, { "front.service": server("OnSuccess=leaves.service"), "leaves.service": leaves }, [
+    "front",
+  ]);
+  const driver = newDriver();
+  assert.match(
+    String((await driver.ask("start", await withoutWord("systemctl stop front"))).value),
+    /start leaves/,
+  );
+  assert.equal((await driver.ask("stop")).value, null);
+  assert.equal(await isRunning("sleep 3471"), false);
+});
+
+test("a slow restart or a mild signal is no order for a report that does not begin", async (t) => {
+  const front = server("OnFailure=demo.service").replace(
+    "Restart=",
+    "ExecStartPre=sleep 2\nExecStop=sleep 2\nRestart=",
+  );
+  await bootWith(t, { "front.service": front }, ["front"]);
+  const start = await withoutWord("systemctl restart front; systemctl kill -s CONT front");
+  assert.equal((await newDriver().ask("start", start)).value, null);
 });
