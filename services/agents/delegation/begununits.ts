@@ -1,11 +1,13 @@
 /** The units that have begun while a member started. The member may have asked systemd for them (G14). */
-import { existsSync, lstatSync, readdirSync, readlinkSync } from "node:fs";
+import { existsSync, lstatSync, readdirSync, readlinkSync, watch } from "node:fs";
 import { basename, join } from "node:path";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
+import { bootNow } from "../../../network/kernel/clock.ts";
 import { endRemains, isPopulated } from "../cgroup.ts";
 import { hasOwnGuard } from "../reserved.ts";
 import { systemctl } from "../systemctl.ts";
+import { attempt } from "../tags.ts";
 import { runs as isRunning, sharedStates, type UnitState, unitStates } from "../unit.ts";
 import { startsAtBoot } from "../unitstate.ts";
 import { armedAmong, servicesAskedBy } from "./askedunits.ts";
@@ -46,6 +48,28 @@ export function unitRuns(): UnitRuns {
   }
   return runs;
 }
+
+const STARTS_MAX = 1000;
+/** When each service has last begun, by the boot-time clock, oldest first. */
+const starts = new Map<string, Millis>();
+let isRecording = false;
+
+/** From now on, `servicesStartedSince` also knows a task that has ended, and that systemd has forgotten. */
+export function recordStarts(): void {
+  if (isRecording) return;
+  function changed(_: unknown, name: string | null): void {
+    const unit = /^\.#invocation:(.*\.service)[0-9a-f]+$/.exec(name ?? "")?.[1];
+    if (unit === undefined) return;
+    starts.delete(unit);
+    starts.set(unit, bootNow());
+    if (starts.size > STARTS_MAX) starts.delete(starts.keys().next().value!);
+  }
+  // systemd makes each link under a temporary name. Without a watch, the next start tries again.
+  isRecording = attempt(() => !!watch(RUNS, { persistent: false }, changed).on("error", () => {}), false);
+}
+
+export const servicesStartedSince = (begunAt: Millis): string[] =>
+  [...starts].flatMap(([unit, at]) => (at >= begunAt ? unit : []));
 
 /** By the wall clock. Undefined unless the unit runs. */
 export const beginningOf = (unit: string): number | undefined =>

@@ -32,6 +32,7 @@ const READY_MS: Millis = 1000;
 const AGAIN_MS: Millis = 5000;
 const SETTLE_MS: Millis = 2000;
 const RECENT_MAX = 200;
+const END_MS: Millis = 200;
 
 /**
  * It reads `+TAG YOUTH UNTIL/CGROUP` and `-/CGROUP`, and writes `ready`, then `WORDS PHASE CGROUP`. The words, in hex,
@@ -197,6 +198,8 @@ export interface Call {
 export interface HeardCall extends Call {
   /** The caller was in a watched cgroup, or in one of its sessions. */
   readonly isWatched: boolean;
+  /** A moment after its client has ended, by the boot-time clock. */
+  endedAt?: Millis;
 }
 
 /** Somebody's call of systemd has ended before the watcher could read it. */
@@ -229,7 +232,13 @@ function remember(call: Call, isWatched: boolean): void {
   const isKnown = recent.some(({ pid, words }) => pid === call.pid && `${words}` === `${call.words}`);
   // A call whose caller has ended may be a member's, and explains nothing.
   if (!mayChangeUnits(call.words) || isKnown || (!isWatched && call.cgroup === "")) return;
-  recent = [...recent, { ...call, isWatched }].slice(-RECENT_MAX);
+  const heard: HeardCall = { ...call, isWatched };
+  recent = [...recent, heard].slice(-RECENT_MAX);
+  const look = (): void => {
+    if (!existsSync(`/proc/${call.pid}`)) heard.endedAt = bootNow();
+    else if (recent.includes(heard)) setTimeout(look, END_MS).unref();
+  };
+  setTimeout(look, END_MS).unref();
   for (const tell of afterRecentCalls) tell();
 }
 

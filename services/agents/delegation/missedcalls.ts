@@ -8,7 +8,7 @@ import { bootNow } from "../../../network/kernel/clock.ts";
 import { hasOwnGuard } from "../reserved.ts";
 import { hasSystemd } from "../systemctl.ts";
 import { monotonicNow } from "../unit.ts";
-import { type BegunUnit, isOfSystem } from "./begununits.ts";
+import { type BegunUnit, isOfSystem, recordStarts } from "./begununits.ts";
 import { type Call, type CallWatch, type Miss, settleCalls, watchCalls } from "./calls.ts";
 import { LAUNCH_MS } from "./launchedwork.ts";
 import { dropNote, keepNoted, type Start } from "./openstarts.ts";
@@ -47,8 +47,8 @@ export interface Suspect extends Pick<CallWatch, "tag" | "youth" | "until"> {
 /** The calls that would explain what has happened since that time. */
 async function callsFor(begunAt: Millis): Promise<InferredCall[]> {
   const toBootTime = bootNow() - monotonicNow();
-  const ofSystem = [...(await unitsWithoutCause(begunAt))].map(([unit, { startedAt }]) => ({
-    words: ["systemctl", "start", unit],
+  const ofSystem = [...(await unitsWithoutCause(begunAt))].map(([unit, { startedAt, loaded }]) => ({
+    words: loaded ? ["systemctl", "start", unit] : ["systemd-run", unit],
     ids: [],
     begunAt: startedAt + toBootTime >= begunAt ? startedAt + toBootTime : bootNow(),
   }));
@@ -105,6 +105,7 @@ export class MissedCalls {
     [this.#suspect, this.#over] = [suspect, over];
     if (!hasSystemd() || over.aborted) return;
     noteRuns();
+    recordStarts();
     MissedCalls.#all.add(this);
     const ended = new AbortController();
     const { tag, youth, until } = suspect;

@@ -55,7 +55,7 @@ const noted = new Set<Start>();
 let isRenewing = false;
 
 function noteStrangers(): void {
-  const calls = callsSince(bootNow()).filter(({ isWatched }) => !isWatched);
+  const calls = callsSince(bootNow() - VERDICT_MS - 2 * RENEW_MS).filter(({ isWatched }) => !isWatched);
   for (const folder of new Set([...noted].map(({ runtimeDirectory }) => runtimeDirectory)))
     write(join(folder, STRANGERS), { calls });
 }

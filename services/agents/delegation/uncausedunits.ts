@@ -9,15 +9,17 @@ import { hasBootedBy, isShuttingDown, systemctl } from "../systemctl.ts";
 import { attempt } from "../tags.ts";
 import { monotonicNow, plainStates, runs, type UnitState } from "../unit.ts";
 import { isOfBoot } from "../unitstate.ts";
-import { isOrder, namesToRestart, reachOf } from "./askedunits.ts";
+import { isOrder, makesUnit, namesToRestart, reachOf } from "./askedunits.ts";
 import {
   beginningOf,
+  isHelper,
   isLogin,
   isMachinesOwn,
   isOfSystem,
   isOwnHelper,
   isTransient,
   isTrigger,
+  servicesStartedSince,
 } from "./begununits.ts";
 import { type Call, type HeardCall, recentCalls } from "./calls.ts";
 import { followersAmong, isOfBus, madeBy, possibleCauses, unexplained } from "./causes.ts";
@@ -26,10 +28,10 @@ import { populatedUnits, unitsListed } from "./livingunits.ts";
 import { maySkipBoot, ranBefore } from "./runhistory.ts";
 import { namedBy, withDependants } from "./setoff.ts";
 
-/** A member's call explains nothing later, because its next start makes the same call again. */
-const OF_MEMBER_MS: Millis = 1000;
-/** A job may wait long for its turn. */
-const OF_STRANGER_MS: Millis = 90_000;
+/** For so long, a call explains what begins. A member's next start makes the same call again. */
+const EXPLAINS_MS: Millis = 1000;
+/** A job may wait long for its turn, if a stranger's client does not wait for it. */
+const QUEUED_MS: Millis = 90_000;
 /** The times of files are this coarse. */
 const TICK_MS: Millis = 20;
 /** How long a call's end is awaited, and then what systemd does on its own in answer. */
@@ -51,11 +53,11 @@ export const mayOutlast = (state: UnitState): boolean => !(isTask(state) && stat
 
 /** The calls that may have started a unit since that time of the boot-time clock. */
 export const callsSince = (begunAt: Millis): HeardCall[] =>
-  recentCalls().filter(
-    (call) =>
-      call.begunAt >= begunAt - (call.isWatched ? OF_MEMBER_MS : OF_STRANGER_MS) ||
-      existsSync(`/proc/${call.pid}`),
-  );
+  recentCalls().filter((call) => {
+    const mayWait = basename(call.words[0] ?? "") === "systemctl" && !call.words.includes("--no-block");
+    const lasts = call.isWatched || mayWait ? EXPLAINS_MS : QUEUED_MS;
+    return (call.endedAt ?? bootNow()) >= begunAt - lasts;
+  });
 
 /** Without those that the boot would have started anyway. `from` is by systemd's clock. */
 async function begunSince(from: Millis, listed: ReadonlyMap<string, boolean>): Promise<Begun> {
@@ -64,14 +66,21 @@ async function begunSince(from: Millis, listed: ReadonlyMap<string, boolean>): P
     unit.endsWith(".service")
       ? listed.get(unit) === true || (beginningOf(unit) ?? wallTime) >= wallTime
       : isTrigger(unit) || (unit.endsWith(".target") && !isOfBoot(unit));
-  const units = [...new Set([...listed.keys(), ...populatedUnits().keys()])].filter(
+  const started = servicesStartedSince(from + bootNow() - monotonicNow());
+  // An instance that has ended no longer shows its socket or device.
+  const seen = started.filter((unit) => !unit.includes("@"));
+  const units = [...new Set([...listed.keys(), ...populatedUnits().keys(), ...seen])].filter(
     (unit) =>
-      mayBeNew(unit) && !(isLogin(unit) || isOwnHelper(unit) || hasOwnGuard(unit) || ranBefore(unit, from)),
+      (mayBeNew(unit) || seen.includes(unit)) &&
+      !(isLogin(unit) || isOwnHelper(unit) || hasOwnGuard(unit) || ranBefore(unit, from)),
   );
   const begun = new Map<string, UnitState>();
   for (const [unit, state] of units.length === 0 ? [] : await plainStates(units)) {
-    const isNew = state.startedAt >= from || (state.busy && !runs(state) && state.active !== "deactivating");
-    if (!isNew || isOfSystem(unit, state) || isOfBus(state)) continue;
+    const isNew =
+      (state.startedAt === 0 && seen.includes(unit)) ||
+      state.startedAt >= from ||
+      (state.busy && !runs(state) && state.active !== "deactivating");
+    if (!isNew || isOfSystem(unit, state) || (isHelper(unit) && !state.isSites) || isOfBus(state)) continue;
     if (!isMachinesOwn(unit, state)) begun.set(unit, state);
     else if (
       (await hasBootedBy(from)) &&
@@ -89,6 +98,9 @@ export const mentions = (words: readonly string[], unit: string): boolean =>
 async function askedAmong(begun: Begun, calls: readonly Call[]): Promise<string[]> {
   const made = [...begun].map(([unit, state]) => ({ unit, state, isTransient: isTransient(unit) }));
   const asked = calls.flatMap((call) => madeBy(call, made));
+  // Nothing is known of a transient unit that has ended.
+  if (calls.some(({ words }) => makesUnit(words)))
+    asked.push(...made.flatMap(({ unit, state }) => (state.loaded ? [] : unit)));
   for (const { words } of new Map(calls.map((call) => [call.words.join(" "), call])).values()) {
     const order = isOrder(words) ? words : ["systemctl", "start", ...namesToRestart(words)];
     // systemd refuses the question about a name that is none.
@@ -146,14 +158,13 @@ export async function endOf({ pid, begunAt }: OwnCall): Promise<void> {
   while (existsSync(`/proc/${pid}`) && bootNow() < begunAt + CALL_MS) await wait(ECHO_MS);
 }
 
-/** Those that have begun during a call and may last, although no setting leads to them. Throws as the above. */
+/** Those that have begun during a call, although no setting leads to them. Throws as the above. */
 export async function unitsBeside({ words, pid, begunAt }: OwnCall): Promise<string[]> {
   // Of an earlier daemon's time, nobody knows what strangers have asked for.
   if (!recentCalls().some((call) => call.begunAt === begunAt && `${call.words}` === `${words}`)) return [];
   await endOf({ words, pid, begunAt });
   await wait(ECHO_MS);
-  const begun = [...(await unitsWithoutCause(begunAt, { own: words }))];
-  return begun.flatMap(([unit, state]) => (mayOutlast(state) ? unit : []));
+  return [...(await unitsWithoutCause(begunAt, { own: words })).keys()];
 }
 
 /** The services that are stopping, although no call since that time has asked for it. Throws as the above. */

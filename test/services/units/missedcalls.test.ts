@@ -56,6 +56,7 @@ test("G14: that holds for each kind of unit and call, and for a start that fails
     "retries.service",
     "[Service]\nRestart=always\nExecStart=sh -c 'mkdir /run/tried || exec sleep 1000'\n",
   );
+  await write("brief.service", "[Service]\nType=oneshot\nExecStart=true\n");
   await write("named.service", "[Service]\nType=dbus\nBusName=org.site.Named\nExecStart=sleep 1000\n");
   await machine.run(["systemctl", "start", "--no-block", "slow"]);
   t.after(() => machine.tryRun(["systemctl", "stop", "queued", "slow"]));
@@ -66,12 +67,14 @@ test("G14: that holds for each kind of unit and call, and for a start that fails
     ["systemctl start --no-block queued", "queued.service", ""],
     ["systemctl start retries; sleep 0.5", "retries.service", ""],
     ["systemctl start --no-block named", "named.service", ""],
+    ["systemctl start brief", "brief.service", ""],
+    ["systemd-run -q --wait true", "systemd-run", ""],
     ["systemctl enable demo", "demo.service", ""],
     ["systemctl enable --now demo", "demo.service", ""],
     [START_DEMO, "demo.service", "; exit 1"],
   ] as const) {
     const answer = await driver.ask("start", await withoutWord((await helper(unseen(call))) + end));
-    assert.ok(String(answer.value).includes(`start ${unit}`), `${call}: ${answer.value}`);
+    assert.ok(String(answer.value).includes(unit), `${call}: ${answer.value}`);
     assert.equal((await driver.ask("stop")).value, null);
     assert.equal(await stateOf(unit), "inactive");
   }
