@@ -61,7 +61,7 @@ export interface Runner extends ServiceRunner, Pick<ResourceRunner, "probe" | "r
 export function createRunner(
   options: RunnerOptions & { readonly onMounts?: (mounts: FoundMounts) => void },
 ): Runner {
-  const places = new ServicePlaces(options.node, options.runtimeDirectory);
+  const places = new ServicePlaces(options.node, options.runtimeDirectory, options.onTrouble);
   const outputs = new ServiceOutputs(options.runtimeDirectory, options.onOutput);
   const unnamed = new UnnamedDisks(options);
   const onUnitsAsked = (name: string, units: readonly string[]): void => unnamed.asked(name, units);

@@ -196,8 +196,8 @@ export interface Call {
 }
 
 export interface HeardCall extends Call {
-  /** The caller was in a watched cgroup, or in one of its sessions. */
-  readonly isWatched: boolean;
+  /** Those that have got it as a member's call. */
+  readonly watches: readonly CallWatch[];
   /** A moment after its client has ended, by the boot-time clock. */
   endedAt?: Millis;
 }
@@ -228,11 +228,15 @@ export const recentCalls = (): readonly HeardCall[] => recent;
 /** Each is told when those have changed. */
 export const afterRecentCalls = new Set<() => void>();
 
-function remember(call: Call, isWatched: boolean): void {
+/** Whether the run of the member that has made the call goes on. */
+export const isOfRunningMember = ({ watches }: HeardCall): boolean =>
+  [...listeners.values()].some((all) => all.some((watch) => watches.includes(watch)));
+
+function remember(call: Call, watches: readonly CallWatch[]): void {
   const isKnown = recent.some(({ pid, words }) => pid === call.pid && `${words}` === `${call.words}`);
   // A call whose caller has ended may be a member's, and explains nothing.
-  if (!mayChangeUnits(call.words) || isKnown || (!isWatched && call.cgroup === "")) return;
-  const heard: HeardCall = { ...call, isWatched };
+  if (!mayChangeUnits(call.words) || isKnown || (watches.length === 0 && call.cgroup === "")) return;
+  const heard: HeardCall = { ...call, watches };
   recent = [...recent, heard].slice(-RECENT_MAX);
   const look = (): void => {
     if (!existsSync(`/proc/${call.pid}`)) heard.endedAt = bootNow();
@@ -262,7 +266,7 @@ function hear(line: string): void {
     begunAt: 10 * Number(begun) || bootNow(),
     ids: (ids.match(/\d+/g) ?? []).map(Number),
   };
-  remember(call, cgroup !== ANYWHERE);
+  remember(call, cgroup === ANYWHERE ? [] : (listeners.get(cgroup) ?? []));
   for (const watch of listeners.get(cgroup) ?? []) watch.listener(call);
 }
 

@@ -298,6 +298,8 @@ export async function watchDelegation(watched: Watched): Promise<DelegationWatch
       tag,
       youth,
       until,
+      // The calls of a resource count from the end of its start, which may take as long again.
+      startEnds: startEnds + (isOnTrial ? startTimeout : 0),
       isStarting,
       spelt: async () => spelt,
       heard(call) {

@@ -33,6 +33,8 @@ export interface Suspect extends Pick<CallWatch, "tag" | "youth" | "until"> {
   readonly name: string;
   readonly runtimeDirectory: string;
   readonly cgroups: readonly string[];
+  /** When its start's calls cease to count, unless that is `until`. */
+  readonly startEnds?: Millis;
   /** The operator's word covers what it orders. */
   readonly mayOrder?: boolean;
   /** Later, a stranger's unit would take a sound service down. */
@@ -115,6 +117,7 @@ export class MissedCalls {
       name: suspect.name,
       runtimeDirectory: suspect.runtimeDirectory,
       beganAt: this.#beganAt,
+      until: suspect.startEnds ?? until,
       openSince: (judgedUntil) => this.#since ?? (this.#isStarting() ? judgedUntil : null),
     };
     over.addEventListener("abort", async () => {

@@ -16,8 +16,6 @@ import { startedUnitsIn } from "./startedunits.ts";
 import { BY_TIME, callsSince, mayOutlast, unitsWithoutCause } from "./uncausedunits.ts";
 
 const SUFFIX = ".unjudged";
-/** By then, the guard has ended a member whose daemon has not come back. */
-const GAP_MS: Millis = 60_000;
 
 /** How long the verdict on a call that was read may take. */
 const VERDICT_MS: Millis = 2000;
@@ -30,8 +28,15 @@ export interface Start {
   readonly name: string;
   readonly runtimeDirectory: string;
   readonly beganAt: Millis;
+  /** Its calls count until then. */
+  readonly until: Millis;
   /** Since when its calls have no verdict, if those before `judgedUntil` have one. Null once the start is over. */
   openSince(judgedUntil: Millis): Millis | null;
+}
+
+interface Note {
+  readonly since: Millis;
+  readonly until: Millis;
 }
 
 const fileOf = ({ runtimeDirectory, name }: Pick<Start, "runtimeDirectory" | "name">): string =>
@@ -46,7 +51,7 @@ function write(file: string, fields: object): void {
 }
 
 /** Nothing if it is of another boot. */
-function read(file: string): { readonly since?: Millis; readonly calls?: readonly Call[] } {
+function read(file: string): Partial<Note> & { readonly calls?: readonly Call[] } {
   const { boot, ...fields } = attempt(() => JSON.parse(readFileSync(file, "utf8")), {});
   return boot === bootId() ? fields : {};
 }
@@ -55,7 +60,9 @@ const noted = new Set<Start>();
 let isRenewing = false;
 
 function noteStrangers(): void {
-  const calls = callsSince(bootNow() - VERDICT_MS - 2 * RENEW_MS).filter(({ isWatched }) => !isWatched);
+  const calls = callsSince(bootNow() - VERDICT_MS - 2 * RENEW_MS).filter(
+    ({ watches }) => watches.length === 0,
+  );
   for (const folder of new Set([...noted].map(({ runtimeDirectory }) => runtimeDirectory)))
     write(join(folder, STRANGERS), { calls });
 }
@@ -76,7 +83,10 @@ async function renewNotes(): Promise<void> {
       const since = start.openSince(judgedUntil);
       if (since === null) dropNote(start);
       else if (isSettled)
-        write(fileOf(start), { since: Math.max(start.beganAt, Math.min(since, judgedUntil)) });
+        write(fileOf(start), {
+          since: Math.max(start.beganAt, Math.min(since, judgedUntil)),
+          until: start.until,
+        });
     }
   }
   isRenewing = false;
@@ -86,7 +96,7 @@ async function renewNotes(): Promise<void> {
 export function keepNoted(start: Start): void {
   if (start.openSince(start.beganAt) === null) return;
   noted.add(start);
-  write(fileOf(start), { since: start.beganAt });
+  write(fileOf(start), { since: start.beganAt, until: start.until });
   afterRecentCalls.add(noteStrangers);
   if (!isRenewing) void renewNotes();
 }
@@ -95,41 +105,64 @@ export function keepNoted(start: Start): void {
 export class OpenStarts {
   readonly #folder: string;
   readonly #leftWork: LeftWork;
+  readonly #warn: (member: string, text: string) => void;
   readonly #strangers: readonly Call[];
-  readonly #since = new Map<string, Millis>();
+  readonly #notes = new Map<string, Note>();
 
-  constructor(runtimeDirectory: string, leftWork: LeftWork) {
-    [this.#folder, this.#leftWork] = [runtimeDirectory, leftWork];
+  constructor(runtimeDirectory: string, leftWork: LeftWork, warn: (member: string, text: string) => void) {
+    [this.#folder, this.#leftWork, this.#warn] = [runtimeDirectory, leftWork, warn];
     this.#strangers = read(join(runtimeDirectory, STRANGERS)).calls ?? [];
     for (const file of readdirSync(runtimeDirectory).filter((each) => each.endsWith(SUFFIX))) {
-      const { since } = read(join(runtimeDirectory, file));
-      if (since !== undefined) this.#since.set(file.slice(0, -SUFFIX.length), since);
-      else rmSync(join(runtimeDirectory, file), { force: true });
+      const { since, until = 0 } = read(join(runtimeDirectory, file));
+      if (since === undefined) rmSync(join(runtimeDirectory, file), { force: true });
+      else
+        this.#notes.set(file.slice(0, -SUFFIX.length), {
+          since,
+          until: Math.max(until, since + 2 * VERDICT_MS),
+        });
     }
   }
 
   members(): string[] {
-    return [...this.#since.keys()];
+    return [...this.#notes.keys()];
   }
 
-  /** Records what has begun without a cause as the member's work. Throws if systemd does not answer. */
-  async judge(member: string): Promise<void> {
-    const since = this.#since.get(member);
-    if (since === undefined) return;
-    const [own, ofOthers] = [true, false].map((isOwn) =>
+  /** For an adopted member, whose new watch begins late. Resolves with whether it is refused. */
+  async follow(member: string): Promise<boolean> {
+    for (let note = this.#notes.get(member); note !== undefined; note = this.#notes.get(member)) {
+      const isLast = bootNow() > note.until;
+      // The next look asks again, and a stop needs an answer.
+      if (await this.judge(member, isLast).catch(() => false)) return true;
+      await wait(RENEW_MS, null, { ref: false });
+    }
+    return false;
+  }
+
+  /** Records what has begun without a cause as the member's work, if any. Throws if systemd does not answer. */
+  async judge(member: string, isLast = true): Promise<boolean> {
+    const note = this.#notes.get(member);
+    if (note === undefined) return false;
+    const begun = await unitsWithoutCause(note.since, { earlier: this.#strangers });
+    const [own = [], ofOthers = []] = [true, false].map((isOwn) =>
       startedUnitsIn(this.#folder).flatMap(([name, units]) => ((name === member) === isOwn ? units : [])),
     );
-    const systemUnits = [...(await unitsWithoutCause(since, { earlier: this.#strangers }))].flatMap(
-      ([unit, state]) =>
-        mayOutlast(state) &&
-        state.startedAt + bootNow() - monotonicNow() <= since + GAP_MS &&
-        (own!.includes(unit) || !ofOthers!.includes(unit))
-          ? unit
-          : [],
-    );
-    if (!this.#since.delete(member)) return;
-    const refusal = `it has systemd run ${systemUnits.join(", ")}, where no guard ends it with the lease${BY_TIME}`;
-    if (systemUnits.length > 0) this.#leftWork.record(member, { refusal, processes: [], systemUnits });
-    rmSync(fileOf({ runtimeDirectory: this.#folder, name: member }), { force: true });
+    const systemUnits = [...begun].flatMap(([unit, state]) => {
+      const isInTime = state.startedAt + bootNow() - monotonicNow() <= note.until;
+      return state.loaded && isInTime && (own.includes(unit) || !ofOthers.includes(unit)) && mayOutlast(state)
+        ? unit
+        : [];
+    });
+    if ((systemUnits.length === 0 && !isLast) || !this.#notes.delete(member)) return false;
+    const file = fileOf({ runtimeDirectory: this.#folder, name: member });
+    if (systemUnits.length > 0) {
+      const refusal = `it has systemd run ${systemUnits.join(", ")}, where no guard ends it with the lease${BY_TIME}`;
+      this.#warn(
+        member,
+        `the last daemon has ended during its start, and ${refusal}. That unit ends with the member`,
+      );
+      this.#leftWork.record(member, { refusal, processes: [], systemUnits });
+    }
+    rmSync(file, { force: true });
+    return systemUnits.length > 0;
   }
 }

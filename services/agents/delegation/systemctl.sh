@@ -5,6 +5,9 @@ real() (
   exec "${0##*/}" "$@"
 )
 refuse() {
+  # The caller may discard what this prints.
+  output=${0%/@commands/*}/$LEASEHOLD_MEMBER.output
+  [ ! -p "$output" ] || exec 2<>"$output"
   printf '\n%s\n' "it has systemd run $1, where no guard ends it with the lease; write $2 in its place" >&2
   # Otherwise a command that ignores the failure would count as running.
   trap '' TERM

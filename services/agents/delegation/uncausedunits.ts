@@ -4,6 +4,7 @@ import { basename } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
+import { isPopulated } from "../cgroup.ts";
 import { hasOwnGuard } from "../reserved.ts";
 import { hasBootedBy, isShuttingDown, systemctl } from "../systemctl.ts";
 import { attempt } from "../tags.ts";
@@ -21,16 +22,16 @@ import {
   isTrigger,
   servicesStartedSince,
 } from "./begununits.ts";
-import { type Call, type HeardCall, recentCalls } from "./calls.ts";
+import { type Call, type HeardCall, isOfRunningMember, recentCalls } from "./calls.ts";
 import { followersAmong, isOfBus, madeBy, possibleCauses, unexplained } from "./causes.ts";
 import { unitsEnabledSince } from "./enabledunits.ts";
 import { populatedUnits, unitsListed } from "./livingunits.ts";
 import { maySkipBoot, ranBefore } from "./runhistory.ts";
-import { namedBy, withDependants } from "./setoff.ts";
+import { AT_END, followersOf, namedBy, treeOf, withDependants } from "./setoff.ts";
 
 /** For so long, a call explains what begins. A member's next start makes the same call again. */
 const EXPLAINS_MS: Millis = 1000;
-/** A job may wait long for its turn, if a stranger's client does not wait for it. */
+/** A job may wait long for its turn, if its client does not wait for it, or a unit's end sets it off. */
 const QUEUED_MS: Millis = 90_000;
 /** The times of files are this coarse. */
 const TICK_MS: Millis = 20;
@@ -48,14 +49,16 @@ export type Begun = ReadonlyMap<string, UnitState>;
 export const isTask = ({ type, remainsAfterExit }: UnitState): boolean =>
   type === "oneshot" && !remainsAfterExit;
 
-/** A task at work ends by itself. One that has ended is listed only for what it has left. */
-export const mayOutlast = (state: UnitState): boolean => !(isTask(state) && state.busy);
+/** A task ends by itself, but may have left a process. */
+export const mayOutlast = (state: UnitState): boolean =>
+  !isTask(state) || (!state.busy && isPopulated(state.cgroup));
 
 /** The calls that may have started a unit since that time of the boot-time clock. */
 export const callsSince = (begunAt: Millis): HeardCall[] =>
   recentCalls().filter((call) => {
     const mayWait = basename(call.words[0] ?? "") === "systemctl" && !call.words.includes("--no-block");
-    const lasts = call.isWatched || mayWait ? EXPLAINS_MS : QUEUED_MS;
+    const mayBeQueued = call.watches.length > 0 ? isOfRunningMember(call) : !mayWait;
+    const lasts = mayBeQueued ? QUEUED_MS : EXPLAINS_MS;
     return (call.endedAt ?? bootNow()) >= begunAt - lasts;
   });
 
@@ -114,13 +117,20 @@ async function askedAmong(begun: Begun, calls: readonly Call[]): Promise<string[
   return asked;
 }
 
-/** The end of another unit explains a task or a report, and anything if that end was asked for. */
+/** Those that the calls stop or restart, with all to which that spreads. */
+function endedByAny(calls: readonly Call[]): Promise<string[]> {
+  const named = calls.map(({ words }) => namedBy(words));
+  return withDependants(named.flatMap(({ restarted, stopped }) => [...restarted, ...stopped]));
+}
+
+/** The end of another unit explains a task at work or a report, and anything if that end was asked for. */
 async function followingAmong(begun: Begun, calls: readonly Call[], from: Millis): Promise<string[]> {
   const tasks = [...begun].flatMap(([unit, state]) => (mayOutlast(state) ? [] : unit));
-  const isUnasked = (unit: string): boolean => !calls.some(({ words }) => mentions(words, unit));
+  const setOff = endedByAny(calls).then((ended) => followersOf(ended, [...AT_END, "Triggers"]));
   return [
+    ...(await setOff.then(treeOf).catch(() => [])),
     ...(await followersAmong(tasks, (unit) => begun.has(unit), from)),
-    ...(await followersAmong([...begun.keys()], isUnasked, from)),
+    ...(await followersAmong([...begun.keys()], () => true, from)),
   ];
 }
 
@@ -174,8 +184,7 @@ export async function stopsWithoutCause(begunAt: Millis): Promise<string[]> {
     .map(([, unit = ""]) => unit)
     .filter((unit) => !(isLogin(unit) || isOwnHelper(unit) || hasOwnGuard(unit)));
   if (units.length === 0 || (await isShuttingDown())) return [];
-  const named = callsSince(begunAt).map(({ words }) => namedBy(words));
-  const asked = await withDependants(named.flatMap(({ restarted, stopped }) => [...restarted, ...stopped]));
+  const asked = await endedByAny(callsSince(begunAt)).catch(() => []);
   return units.filter((unit) => !mentions(asked, unit));
 }
 

@@ -101,11 +101,7 @@ export class CgroupRunner implements ServiceRunner {
     return this.#queues.inTurn(name, async () => {
       await start();
       this.#repeatRefusal(name);
-      if (this.#places.openStarts.members().includes(name))
-        void this.#places.openStarts.judge(name).then(
-          () => this.#repeatRefusal(name),
-          () => {}, // its stop asks again
-        );
+      void this.#places.openStarts.follow(name).then((isRefused) => isRefused && this.#repeatRefusal(name));
       const { bootUnits = [], over } = this.#services.get(name) ?? {};
       if (spec.type !== "unit" || adopt || over) return;
       const stop = () => this.#stops.stop(name, this.#reservations.stopTimeoutOf(spec.unit) ?? KILL_MS);

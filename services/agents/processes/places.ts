@@ -47,7 +47,7 @@ export class ServicePlaces {
   /** The other units of an earlier daemon. No stop follows for one that is over, so `running` forgets it. */
   readonly #unguarded = new Set<string>();
 
-  constructor(node: string, runtimeDirectory: string) {
+  constructor(node: string, runtimeDirectory: string, warn: (service: string, text: string) => void) {
     this.#node = node;
     this.#runtimeDirectory = runtimeDirectory;
     this.home = homeOf(checkedName(node));
@@ -56,7 +56,7 @@ export class ServicePlaces {
     mkdirSync(runtimeDirectory, { recursive: true, mode: 0o700 });
     this.#unitCgroups = recallUnitCgroups(runtimeDirectory);
     this.leftWork = new LeftWork(runtimeDirectory);
-    this.openStarts = new OpenStarts(runtimeDirectory, this.leftWork);
+    this.openStarts = new OpenStarts(runtimeDirectory, this.leftWork, warn);
     markBoot(runtimeDirectory);
     const guarded = guardedCgroups(this.guards);
     for (const [name, { cgroup }] of this.#unitCgroups) {

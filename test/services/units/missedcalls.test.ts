@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { afterEach, test } from "node:test";
 import { setTimeout as wait } from "node:timers/promises";
 import { machine, newDriver, until } from "./machine.ts";
-import { command, MARKING, script } from "./members.ts";
+import { command, INSTEAD, MARKING, script } from "./members.ts";
 import { install, LISTED, withoutWord } from "./orders.ts";
 
 /** As on the busiest machine, the watcher gets no turn while these calls last. */
@@ -169,4 +169,31 @@ test("G14: a unit that a command's missed call has enabled is disabled again", a
     driver.troubles.some((text) => text.includes("it has enabled demo.service")),
   );
   assert.equal((await machine.tryRun(["systemctl", "is-enabled", "demo"])).stdout, "disabled\n");
+});
+
+test("G14: the next daemon goes on looking while the calls of an adopted script count", async () => {
+  const call = await helper(`until [ -e /run/now ]; do sleep 0.02; done; ${unseen(START_DEMO)}`);
+  const order = await script(`${MARKING[0]}; (${call}) >/dev/null 2>&1 &`, MARKING[1], MARKING[2]);
+  assert.equal((await newDriver().ask("start", order)).value, null);
+  await machine.run(["pkill", "-KILL", "-f", "[u]nitdriver"]);
+  const next = newDriver();
+  assert.equal((await next.ask("start", { ...order, adopt: true })).value, null);
+  await machine.run(["sh", "-c", "sleep 1; : >/run/now"]);
+  await until("the refusal", () => next.exits.length > 0);
+  assert.match(next.troubles.join(), /ended during its start, and it has systemd run demo\.service/);
+});
+
+test("the next daemon spares a unit for which the last one has seen a stranger ask", async () => {
+  await newDriver().ask("start", command("sleep 1000"));
+  const stranger = "for i in 1 2 3; do systemctl start demo; sleep 0.2; done; pkill -KILL -f '[u]nitdriver'";
+  await machine.run(["sh", "-c", stranger]);
+  assert.equal((await newDriver().ask("stop")).value, null);
+  assert.equal(await stateOf("demo"), "active");
+});
+
+test("a command's refusal has its reason although the command discards the output of the call", async () => {
+  const driver = newDriver();
+  await driver.ask("start", command(`${await helper("systemctl start demo >/dev/null 2>&1")}; sleep 1000`));
+  await until("its end", () => driver.exits.length > 0);
+  assert.match(driver.exits[0]!.why, INSTEAD);
 });
