@@ -15,6 +15,8 @@ const QUESTIONS: Readonly<Record<string, RegExp>> = {
   circusctl: /^(status|d?stats|list(sockets)?|num(processes|watchers)|get|(global)?options|stop)$/,
   tmux: /^(has(-session)?|ls[cpw]?|list-\w+|display(-message)?|capture(p|-pane)|show\S*|info|kill\S*|-V)$/,
 };
+/** In tmux, this types into a pane. */
+const RUNS_BY_QUESTION = /\bdisplay\S*\s(.*\s)?-[a-zA-Z]*I/;
 /** Words between a client and its verb. */
 const NOUN = /^(compose|containers?|pod|service|stack|tasks?|guest)$/;
 
@@ -57,7 +59,7 @@ export const enginesOrderedBy = (steps: readonly string[]): string[] =>
 export const launchersOrderedBy = (steps: readonly string[]): string[] =>
   Object.entries(QUESTIONS).flatMap(([client, question]) => {
     const calls = steps.flatMap((step) => callsOf(client, step));
-    return calls.some((rest) => questionIn(wordsOf(rest), (word) => question.test(word)) === null)
-      ? client
-      : [];
+    const isOrder = (rest: string): boolean =>
+      questionIn(wordsOf(rest), (word) => question.test(word)) === null || RUNS_BY_QUESTION.test(rest);
+    return calls.some(isOrder) ? client : [];
   });

@@ -19,7 +19,7 @@ import {
 } from "./launchers.ts";
 import type { LeftWork, Work } from "./leftwork.ts";
 import { containersOfOthers } from "./owncontainers.ts";
-import { type Asking, allGoTo } from "./ownservers.ts";
+import { type Asking, allGoTo, goesToOthers } from "./ownservers.ts";
 import { workOfOrder } from "./supervised.ts";
 import { isTagOf } from "./tasktags.ts";
 
@@ -98,22 +98,21 @@ async function workOf(
   return lasting;
 }
 
-/** Whether a call has gone to a tmux or screen of no member. Those have many ways to act on it at any later time. */
-async function ordersFromMachines(
+/** Whether a call has gone to another's tmux or screen. Those have many ways to act on it at any later time. */
+async function ordersFromOthers(
   launcher: Launcher,
   { askings }: Request,
-  runtimeDirectory: string,
+  watched: Watched,
 ): Promise<boolean> {
   const seen = askings.filter(({ text, isSeen }) => isSeen && text !== launcher.name);
   if (seen.length === 0) return false;
+  const { spec, runtimeDirectory } = watched;
   const servers = (await allProcesses(runtimeDirectory)).filter(({ program }) =>
     launcher.server?.test(program),
   );
-  const machines = servers.flatMap(({ pid, member }) => (member === null ? pid : []));
-  const members = servers.flatMap(({ pid, member }) => (member === null ? [] : pid));
-  // Without its caller, a socket's name may also be that of another user's server.
-  const known = seen.filter(({ user }) => user !== undefined || members.length === 0);
-  return known.some((asking) => allGoTo(launcher.name, { own: machines, others: members }, [asking]));
+  const own = servers.flatMap(({ pid, member }) => (isTagOf(runtimeDirectory, spec.name, member) ? pid : []));
+  const others = servers.flatMap(({ pid }) => (own.includes(pid) ? [] : pid));
+  return seen.some((asking) => goesToOthers(launcher.name, { own, others }, asking));
 }
 
 /**
@@ -144,9 +143,7 @@ export async function refuseLaunched(asked: Asked, watched: Watched): Promise<st
       const refusal = refusalOf(server, "a program") + (isUnread ? UNREAD : "");
       if (atOnce.length > 0) return [{ ...ordered, refusal, processes: atOnce }];
       if (ordered !== null) return [{ ...ordered, refusal }];
-      return (await ordersFromMachines(server, request, runtimeDirectory))
-        ? [{ refusal, processes: [] }]
-        : [];
+      return (await ordersFromOthers(server, request, watched)) ? [{ refusal, processes: [] }] : [];
     }),
   );
   const refusal = found.flat()[0]?.refusal;

@@ -186,7 +186,10 @@ export function launcherCalledBy(words: readonly string[]): Launcher | undefined
     .slice(1)
     .join(" ")
     .split(/;(?: |$)/);
-  const isOrder = launchersOrderedBy(commands.map((each) => `${client} ${each}`)).includes(client);
+  // A format of tmux may run a command.
+  const isOrder =
+    launchersOrderedBy(commands.map((each) => `${client} ${each}`)).includes(client) ||
+    (client === "tmux" && words.some((word) => word.includes("#(")));
   return isOrder ? LAUNCHERS.find(({ name }) => name === client) : launcherAskedBy(words.join(" "));
 }
 

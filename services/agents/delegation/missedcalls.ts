@@ -15,15 +15,14 @@ import { dropNote, keepNoted, type Start } from "./openstarts.ts";
 import { noteRuns } from "./runhistory.ts";
 import { namedBy, setOffBy } from "./setoff.ts";
 import {
-  callsSince,
   isTask,
   linksWithoutCause,
   type OwnCall,
   stopsWithoutCause,
   unitsBeside,
   unitsWithoutCause,
+  userUnitsWithoutCause,
 } from "./uncausedunits.ts";
-import { isUsersOrder, userUnitsBegunSince } from "./userunits.ts";
 
 export interface InferredCall extends Pick<Call, "words" | "ids" | "begunAt"> {
   readonly isInferred: true;
@@ -54,14 +53,11 @@ async function callsFor(begunAt: Millis): Promise<InferredCall[]> {
     ids: [],
     begunAt: startedAt + toBootTime >= begunAt ? startedAt + toBootTime : bootNow(),
   }));
-  const isExplained = callsSince(begunAt).some(({ words }) => isUsersOrder(words));
-  const ofUsers = (isExplained ? [] : await userUnitsBegunSince(begunAt - toBootTime)).map(
-    ({ uid, unit }) => ({
-      words: ["systemctl", "--user", "start", unit],
-      ids: [uid],
-      begunAt,
-    }),
-  );
+  const ofUsers = (await userUnitsWithoutCause(begunAt)).map(({ uid, unit }) => ({
+    words: ["systemctl", "--user", "start", unit],
+    ids: [uid],
+    begunAt,
+  }));
   const callOf = (verb: string) => (unit: string) => ({ words: ["systemctl", verb, unit], ids: [], begunAt });
   const others = [
     ...(await stopsWithoutCause(begunAt)).map(callOf("stop")),

@@ -7,13 +7,24 @@ import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
+import { hasOwnGuard } from "../reserved.ts";
 import { bootId } from "../storage/kernelfiles.ts";
 import { attempt } from "../tags.ts";
 import { monotonicNow } from "../unit.ts";
 import { afterRecentCalls, type Call, settleCalls } from "./calls.ts";
+import { describeDisabled, disableSince } from "./enabledunits.ts";
 import type { LeftWork } from "./leftwork.ts";
+import { setOffBy } from "./setoff.ts";
 import { startedUnitsIn } from "./startedunits.ts";
-import { BY_TIME, callsSince, mayOutlast, unitsWithoutCause } from "./uncausedunits.ts";
+import {
+  BY_TIME,
+  callsSince,
+  linksWithoutCause,
+  mayOutlast,
+  stopsWithoutCause,
+  unitsWithoutCause,
+  userUnitsWithoutCause,
+} from "./uncausedunits.ts";
 
 const SUFFIX = ".unjudged";
 
@@ -38,6 +49,9 @@ interface Note {
   readonly since: Millis;
   readonly until: Millis;
 }
+
+/** Then only a unit's own time can tell whether it has begun in that start. */
+const isLongOver = ({ until }: Note): boolean => bootNow() > until + VERDICT_MS;
 
 const fileOf = ({ runtimeDirectory, name }: Pick<Start, "runtimeDirectory" | "name">): string =>
   join(runtimeDirectory, name + SUFFIX);
@@ -97,6 +111,8 @@ export function keepNoted(start: Start): void {
   if (start.openSince(start.beganAt) === null) return;
   noted.add(start);
   write(fileOf(start), { since: start.beganAt, until: start.until });
+  // Older calls would explain too much.
+  if (noted.size === 1) noteStrangers();
   afterRecentCalls.add(noteStrangers);
   if (!isRenewing) void renewNotes();
 }
@@ -142,27 +158,47 @@ export class OpenStarts {
   async judge(member: string, isLast = true): Promise<boolean> {
     const note = this.#notes.get(member);
     if (note === undefined) return false;
-    const begun = await unitsWithoutCause(note.since, { earlier: this.#strangers });
+    const [systemUnits, units] = await Promise.all([
+      this.#unitsOf(member, note),
+      isLongOver(note) ? [] : userUnitsWithoutCause(note.since, this.#strangers),
+      this.#undoLinks(member, note),
+    ]);
+    const names = [...systemUnits, ...units.map(({ unit }) => unit)];
+    if ((names.length === 0 && !isLast) || !this.#notes.delete(member)) return false;
+    if (names.length > 0) {
+      const refusal = `it has systemd run ${names.join(", ")}, where no guard ends it with the lease${BY_TIME}`;
+      this.#warn(
+        member,
+        `the last daemon has ended during its start, and ${refusal}. It must end with the member`,
+      );
+      this.#leftWork.record(member, { refusal, processes: [], systemUnits, units });
+    }
+    rmSync(fileOf({ runtimeDirectory: this.#folder, name: member }), { force: true });
+    return names.length > 0;
+  }
+
+  /** The lasting ones that have begun, or that will follow a stop. */
+  async #unitsOf(member: string, note: Note): Promise<string[]> {
+    const { since, until } = note;
+    const toBootTime = bootNow() - monotonicNow();
+    const begun = [...(await unitsWithoutCause(since, { earlier: this.#strangers }))];
+    const stopped = isLongOver(note) ? [] : await stopsWithoutCause(since, this.#strangers);
+    const named = { started: [], restarted: [], killed: [], stopped };
+    const ahead = stopped.length === 0 ? [] : (await setOffBy(named, since - toBootTime)).ahead;
     const [own = [], ofOthers = []] = [true, false].map((isOwn) =>
       startedUnitsIn(this.#folder).flatMap(([name, units]) => ((name === member) === isOwn ? units : [])),
     );
-    const systemUnits = [...begun].flatMap(([unit, state]) => {
-      const isInTime = state.startedAt + bootNow() - monotonicNow() <= note.until;
-      return state.loaded && isInTime && (own.includes(unit) || !ofOthers.includes(unit)) && mayOutlast(state)
-        ? unit
-        : [];
-    });
-    if ((systemUnits.length === 0 && !isLast) || !this.#notes.delete(member)) return false;
-    const file = fileOf({ runtimeDirectory: this.#folder, name: member });
-    if (systemUnits.length > 0) {
-      const refusal = `it has systemd run ${systemUnits.join(", ")}, where no guard ends it with the lease${BY_TIME}`;
-      this.#warn(
-        member,
-        `the last daemon has ended during its start, and ${refusal}. That unit ends with the member`,
+    return [...begun, ...ahead]
+      .filter(([, state]) => state.loaded && mayOutlast(state) && state.startedAt + toBootTime <= until)
+      .flatMap(([unit]) =>
+        hasOwnGuard(unit) || (ofOthers.includes(unit) && !own.includes(unit)) ? [] : unit,
       );
-      this.#leftWork.record(member, { refusal, processes: [], systemUnits });
-    }
-    rmSync(file, { force: true });
-    return systemUnits.length > 0;
+  }
+
+  async #undoLinks(member: string, note: Note): Promise<void> {
+    const { since } = note;
+    const linked = isLongOver(note) ? [] : await linksWithoutCause(since, this.#strangers);
+    for (const unit of await disableSince(linked, monotonicNow() - (bootNow() - since)))
+      this.#warn(member, describeDisabled(unit));
   }
 }

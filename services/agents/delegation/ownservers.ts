@@ -84,19 +84,35 @@ function allGoToTmux({ own, others }: Servers, askings: readonly Asking[]): bool
   });
 }
 
+const sessionIn = (text: string) => /(?:^|\s)-[a-zA-Z]*[Srx][a-zA-Z]*\s+([^\s-]\S*)/.exec(text)?.[1];
+
+function sessionAskedBy({ text }: Asking): string | undefined {
+  const session = sessionIn(text.slice(text.indexOf("screen")));
+  return /^(\d+)\./.exec(session ?? "")?.[1] ?? session;
+}
+
 /** A server keeps the arguments that have named its session. */
-function allGoToScreen(servers: readonly number[], askings: readonly Asking[]): boolean {
-  const sessionIn = (text: string) => /(?:^|\s)-[a-zA-Z]*[Srx][a-zA-Z]*\s+([^\s-]\S*)/.exec(text)?.[1];
-  const own = servers.flatMap((pid) => {
-    const name = sessionIn(
-      attempt(() => readFileSync(`/proc/${pid}/cmdline`, "utf8"), "").replaceAll("\0", " "),
+const namesOfScreens = (servers: readonly number[]): string[] =>
+  servers.flatMap((pid) => {
+    const words = attempt(() => readFileSync(`/proc/${pid}/cmdline`, "utf8"), "");
+    return [`${pid}`, sessionIn(words.replaceAll("\0", " ")) ?? ""];
+  });
+
+const allGoToScreen = (servers: readonly number[], askings: readonly Asking[]): boolean =>
+  askings.every((asking) => namesOfScreens(servers).includes(sessionAskedBy(asking) ?? "-"));
+
+/** Whether the call is known to reach one of the `others`. Never for any other launcher. */
+export function goesToOthers(launcher: string, { own, others }: Servers, asking: Asking): boolean {
+  // Without its caller, a socket's name may also be that of another user's server.
+  if (launcher === "tmux")
+    return (
+      (asking.user !== undefined || own.length === 0) && allGoToTmux({ own: others, others: own }, [asking])
     );
-    return [`${pid}`, name ?? ""];
-  });
-  return askings.every(({ text }) => {
-    const session = sessionIn(text.slice(text.indexOf("screen"))) ?? "-";
-    return own.includes(/^(\d+)\./.exec(session)?.[1] ?? session);
-  });
+  if (launcher !== "screen") return false;
+  // screen takes the beginning of a name, or the only session there is.
+  const session = sessionAskedBy(asking);
+  if (session === undefined) return own.length === 0 && others.length > 0;
+  return !allGoToScreen(own, [asking]) && namesOfScreens(others).some((name) => name.startsWith(session));
 }
 
 /** Undefined for any other launcher. */

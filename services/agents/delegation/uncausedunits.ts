@@ -24,10 +24,11 @@ import {
 } from "./begununits.ts";
 import { type Call, type HeardCall, isOfRunningMember, recentCalls } from "./calls.ts";
 import { followersAmong, isOfBus, madeBy, possibleCauses, unexplained } from "./causes.ts";
-import { unitsEnabledSince } from "./enabledunits.ts";
+import { unitsEnabledSince, unitsNamedBy } from "./enabledunits.ts";
 import { populatedUnits, unitsListed } from "./livingunits.ts";
 import { maySkipBoot, ranBefore } from "./runhistory.ts";
 import { AT_END, followersOf, namedBy, treeOf, withDependants } from "./setoff.ts";
+import { isUsersOrder, type UserUnit, userUnitsBegunSince } from "./userunits.ts";
 
 /** For so long, a call explains what begins. A member's next start makes the same call again. */
 const EXPLAINS_MS: Millis = 1000;
@@ -178,25 +179,34 @@ export async function unitsBeside({ words, pid, begunAt }: OwnCall): Promise<str
 }
 
 /** The services that are stopping, although no call since that time has asked for it. Throws as the above. */
-export async function stopsWithoutCause(begunAt: Millis): Promise<string[]> {
+export async function stopsWithoutCause(begunAt: Millis, earlier: readonly Call[] = []): Promise<string[]> {
   const jobs = await systemctl(["list-jobs", "--no-legend", "--full"]);
   const units = [...jobs.matchAll(/^\s*\d+\s+(\S+\.service)\s+(?:stop|restart)\s/gm)]
     .map(([, unit = ""]) => unit)
     .filter((unit) => !(isLogin(unit) || isOwnHelper(unit) || hasOwnGuard(unit)));
   if (units.length === 0 || (await isShuttingDown())) return [];
-  const asked = await endedByAny(callsSince(begunAt)).catch(() => []);
+  const asked = await endedByAny([...earlier, ...callsSince(begunAt)]).catch(() => []);
   return units.filter((unit) => !mentions(asked, unit));
 }
 
 /** Those with a new link to the boot that no call explains. A package enables its new units without one. */
-export async function linksWithoutCause(begunAt: Millis): Promise<string[]> {
-  const calls = callsSince(begunAt);
+export async function linksWithoutCause(begunAt: Millis, earlier: readonly Call[] = []): Promise<string[]> {
+  const named = [...earlier, ...callsSince(begunAt)].flatMap(({ words }) => unitsNamedBy(words));
   const units = (await unitsEnabledSince(monotonicNow() - (bootNow() - begunAt))).filter(
-    (unit) => !unit.includes("@.") && !hasOwnGuard(unit) && !calls.some(({ words }) => mentions(words, unit)),
+    (unit) => !unit.includes("@.") && !hasOwnGuard(unit) && !mentions(named, unit),
   );
   const isFresh = (path = ""): boolean =>
     attempt(() => Date.now() - statSync(path).ctimeMs < INSTALL_MS, true);
   return [...(units.length === 0 ? [] : await plainStates([...new Set(units)]))].flatMap(
     ([unit, { isSites, path }]) => (isSites || !isFresh(path) ? unit : []),
   );
+}
+
+/** Those in the managers of users. Nothing tells them apart, so any order there explains them all. */
+export async function userUnitsWithoutCause(
+  begunAt: Millis,
+  earlier: readonly Call[] = [],
+): Promise<UserUnit[]> {
+  const isExplained = [...earlier, ...callsSince(begunAt)].some(({ words }) => isUsersOrder(words));
+  return isExplained ? [] : userUnitsBegunSince(monotonicNow() - (bootNow() - begunAt));
 }

@@ -16,6 +16,9 @@ async function helper(text: string): Promise<string> {
   return "perl /run/helper";
 }
 
+/** Lets the member make its call while no daemon runs. */
+const BETWEEN =
+  "pkill -KILL -f '[u]nitdriver'; sleep 0.3; : >/run/now; while [ -e /run/now ]; do sleep 0.02; done";
 const START_DEMO = "/bin/systemctl start demo";
 const BY_TIME = /demo\.service.*Only its time ties that unit to the member/;
 const stateOf = async (unit: string): Promise<string> =>
@@ -128,12 +131,10 @@ test("after its start, a member does not answer for a stranger's missed call", a
 
 test("G14: the next daemon makes up for a call between two daemons, whether it adopts or stops", async () => {
   const call = await helper(`until [ -e /run/now ]; do sleep 0.02; done; ${START_DEMO}; rm /run/now`);
-  const between =
-    "pkill -KILL -f '[u]nitdriver'; sleep 0.3; : >/run/now; while [ -e /run/now ]; do sleep 0.02; done";
   for (const order of [command(`${call}; sleep 1000`), await withoutWord(`(${call}) >/dev/null 2>&1 &`)])
     for (const adopts of [true, false]) {
       assert.equal((await newDriver().ask("start", order)).value, null);
-      await machine.run(["sh", "-c", between]);
+      await machine.run(["sh", "-c", BETWEEN]);
       const next = newDriver();
       if (adopts) {
         await next.ask("start", { ...order, adopt: true });
@@ -196,4 +197,14 @@ test("a command's refusal has its reason although the command discards the outpu
   await driver.ask("start", command(`${await helper("systemctl start demo >/dev/null 2>&1")}; sleep 1000`));
   await until("its end", () => driver.exits.length > 0);
   assert.match(driver.exits[0]!.why, INSTEAD);
+});
+
+test("G14: the next daemon takes back a link that was made between two daemons", async () => {
+  const call = await helper(
+    "until [ -e /run/now ]; do sleep 0.02; done; /bin/systemctl enable demo; rm /run/now",
+  );
+  await newDriver().ask("start", command(`${call}; sleep 1000`));
+  await machine.run(["sh", "-c", BETWEEN]);
+  assert.equal((await newDriver().ask("stop")).value, null);
+  assert.equal((await machine.tryRun(["systemctl", "is-enabled", "demo"])).stdout, "disabled\n");
 });

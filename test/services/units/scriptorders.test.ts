@@ -157,6 +157,7 @@ test("G14: work in another's tmux is an order, and in the member's own it is non
     inServer("other"),
     thrice("tmux -L other send-keys later Enter"),
     thrice("tmux -L other run-shell -b -d 1000 true"),
+    thrice("tmux -L other display -p '#(true)'"),
     null,
     `${mine}; ${thrice(`TMUX=${other},0,0 tmux neww -d sleep 3487`)}`,
     `tmux -S /run/other new -d sleep 3487; ${thrice(`tmux -S ${other} neww -d sleep 3487`)}`,
