@@ -15,6 +15,8 @@ import { dropNote, keepNoted, type Start } from "./openstarts.ts";
 import { noteRuns } from "./runhistory.ts";
 import { namedBy, setOffBy } from "./setoff.ts";
 import {
+  endOf,
+  endOfJobs,
   isTask,
   linksWithoutCause,
   type OwnCall,
@@ -144,18 +146,28 @@ export class MissedCalls {
   }
 
   async #explain(call: OwnCall): Promise<void> {
-    const { begunAt } = call;
-    const tell = (unit: string): void =>
-      this.#suspect.heard({ words: ["systemctl", "start", unit], ids: [], begunAt, isInferred: true });
-    (await unitsBeside(call)).forEach(tell);
+    await endOf(call);
+    if (await this.#tellFollowers(call)) return;
+    if (await endOfJobs(call)) await this.#tellFollowers(call);
+    for (const unit of await unitsBeside(call)) this.#tellStart(unit, call);
+  }
+
+  #tellStart(unit: string, { begunAt }: OwnCall): void {
+    this.#suspect.heard({ words: ["systemctl", "start", unit], ids: [], begunAt, isInferred: true });
+  }
+
+  /** Resolves with whether one of them is no task, so that the member is refused. */
+  async #tellFollowers(call: OwnCall): Promise<boolean> {
     const named = namedBy(call.words);
-    if (Object.values(named).flat().length === 0) return;
-    const { begun, ahead } = await setOffBy(named, monotonicNow() - (bootNow() - begunAt));
-    for (const [unit, state] of [...begun, ...ahead]) {
-      if (hasOwnGuard(unit) || isOfSystem(unit, state)) continue;
-      if (isTask(state) || begun.some(([each]) => each === unit)) tell(unit);
+    if (Object.values(named).flat().length === 0) return false;
+    const { begun, ahead } = await setOffBy(named, monotonicNow() - (bootNow() - call.begunAt));
+    const followers = [...begun, ...ahead].filter(
+      ([unit, state]) => !hasOwnGuard(unit) && !isOfSystem(unit, state),
+    );
+    for (const [unit, state] of followers)
+      if (isTask(state) || begun.some(([each]) => each === unit)) this.#tellStart(unit, call);
       else this.#suspect.foresaw?.({ unit, state, isRestart: false, isTransient: false });
-    }
+    return followers.some(([, state]) => !isTask(state));
   }
 
   #isStarting(): boolean {

@@ -14,6 +14,7 @@ import { monotonicNow } from "../unit.ts";
 import { afterRecentCalls, type Call, settleCalls } from "./calls.ts";
 import { describeDisabled, disableSince } from "./enabledunits.ts";
 import type { LeftWork } from "./leftwork.ts";
+import { unitsThatRanBefore } from "./runhistory.ts";
 import { setOffBy } from "./setoff.ts";
 import { startedUnitsIn } from "./startedunits.ts";
 import {
@@ -31,7 +32,7 @@ const SUFFIX = ".unjudged";
 /** How long the verdict on a call that was read may take. */
 const VERDICT_MS: Millis = 2000;
 const RENEW_MS: Millis = 1000;
-/** The calls of other programs meanwhile. No member can have this name. */
+/** The calls of other programs meanwhile, and the units that ran before. No member can have this name. */
 const STRANGERS = "@strangers";
 
 /** The times are by the boot-time clock. */
@@ -65,9 +66,13 @@ function write(file: string, fields: object): void {
 }
 
 /** Nothing if it is of another boot. */
-function read(file: string): Partial<Note> & { readonly calls?: readonly Call[] } {
-  const { boot, ...fields } = attempt(() => JSON.parse(readFileSync(file, "utf8")), {});
-  return boot === bootId() ? fields : {};
+function read(
+  file: string,
+): Partial<Note> & { readonly calls?: readonly Call[]; readonly older?: readonly string[] } {
+  return attempt(() => {
+    const { boot, ...fields } = JSON.parse(readFileSync(file, "utf8"));
+    return boot === bootId() ? fields : {};
+  }, {});
 }
 
 const noted = new Set<Start>();
@@ -77,8 +82,11 @@ function noteStrangers(): void {
   const calls = callsSince(bootNow() - VERDICT_MS - 2 * RENEW_MS).filter(
     ({ watches }) => watches.length === 0,
   );
+  const older = unitsThatRanBefore(
+    Math.min(...[...noted].map(({ beganAt }) => beganAt)) - bootNow() + monotonicNow(),
+  );
   for (const folder of new Set([...noted].map(({ runtimeDirectory }) => runtimeDirectory)))
-    write(join(folder, STRANGERS), { calls });
+    write(join(folder, STRANGERS), { calls, older });
 }
 
 /** A unit has one for each part, and they share a file. */
@@ -123,11 +131,12 @@ export class OpenStarts {
   readonly #leftWork: LeftWork;
   readonly #warn: (member: string, text: string) => void;
   readonly #strangers: readonly Call[];
+  readonly #older: readonly string[];
   readonly #notes = new Map<string, Note>();
 
   constructor(runtimeDirectory: string, leftWork: LeftWork, warn: (member: string, text: string) => void) {
     [this.#folder, this.#leftWork, this.#warn] = [runtimeDirectory, leftWork, warn];
-    this.#strangers = read(join(runtimeDirectory, STRANGERS)).calls ?? [];
+    ({ calls: this.#strangers = [], older: this.#older = [] } = read(join(runtimeDirectory, STRANGERS)));
     for (const file of readdirSync(runtimeDirectory).filter((each) => each.endsWith(SUFFIX))) {
       const { since, until = 0 } = read(join(runtimeDirectory, file));
       if (since === undefined) rmSync(join(runtimeDirectory, file), { force: true });
@@ -183,12 +192,13 @@ export class OpenStarts {
     const toBootTime = bootNow() - monotonicNow();
     const begun = [...(await unitsWithoutCause(since, { earlier: this.#strangers }))];
     const stopped = isLongOver(note) ? [] : await stopsWithoutCause(since, this.#strangers);
-    const named = { started: [], restarted: [], killed: [], stopped };
+    const named = { started: [], restarted: [], stopped };
     const ahead = stopped.length === 0 ? [] : (await setOffBy(named, since - toBootTime)).ahead;
     const [own = [], ofOthers = []] = [true, false].map((isOwn) =>
       startedUnitsIn(this.#folder).flatMap(([name, units]) => ((name === member) === isOwn ? units : [])),
     );
     return [...begun, ...ahead]
+      .filter(([unit]) => !this.#older.includes(unit))
       .filter(([, state]) => state.loaded && mayOutlast(state) && state.startedAt + toBootTime <= until)
       .flatMap(([unit]) =>
         hasOwnGuard(unit) || (ofOthers.includes(unit) && !own.includes(unit)) ? [] : unit,

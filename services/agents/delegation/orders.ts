@@ -17,7 +17,7 @@ import { maySkipBoot, noteJobs } from "./runhistory.ts";
 import { namedBy } from "./setoff.ts";
 import { skippedBelow } from "./skippedunits.ts";
 import { servicesOrderedBy } from "./supervised.ts";
-import { BY_TIME, endOf, unitsBeside } from "./uncausedunits.ts";
+import { BY_TIME, endOf, endOfJobs, unitsBeside } from "./uncausedunits.ts";
 import { describeLaterUnleased, handOver, handOvers, type Unleased } from "./unleased.ts";
 import { isUsersOrder } from "./userunits.ts";
 
@@ -196,7 +196,8 @@ async function hasLaunched(
 export async function orderIn(call: Request, caller: Caller, member: Member): Promise<Order | null> {
   const { words } = call;
   const named = await orderedAmong([...namesToStart(words), ...namesToLink(words)], caller);
-  const through = named.length > 0 ? named : await orderedThrough(call, caller);
+  let through = named.length > 0 ? named : await orderedThrough(call, caller);
+  if (through.length === 0 && (await endOfJobs(call))) through = await orderedThrough(call, caller);
   const isKnown = through.length > 0 || caller.isOfMonitor || makesUnit(words) || isUsersOrder(words);
   const ordered = isKnown ? through : await orderedAmong(await unitsBeside(call), caller);
   const doubt = call.isInferred || !isKnown ? BY_TIME : "";

@@ -1,6 +1,6 @@
 /** Says whether a call of tmux or screen goes to a server of the member's own (G14). */
-import { readdirSync, readFileSync, readlinkSync } from "node:fs";
-import { basename } from "node:path";
+import { readdirSync, readFileSync, readlinkSync, statSync } from "node:fs";
+import { basename, join } from "node:path";
 import { attempt } from "../tags.ts";
 
 const unixSockets = (): string => attempt(() => readFileSync("/proc/net/unix", "utf8"), "");
@@ -66,53 +66,73 @@ interface Servers {
   readonly others: readonly number[];
 }
 
-/** Each user has a folder of sockets. With PrivateTmp=, another server may have the very same path. */
+const inodeAt = (path: string): string => attempt(() => `${statSync(path).dev} ${statSync(path).ino}`, path);
+
+/** The sockets of those servers that the call may mean. Each user has a folder of them. */
+function socketsMeant(pids: readonly number[], { text, user }: Asking): string[] {
+  const [table, named] = [unixSockets(), socketNamedBy(text) ?? "default"];
+  const fits = (path: string): boolean =>
+    named.startsWith("/")
+      ? inodeAt(path) === inodeAt(named)
+      : basename(path) === basename(named) &&
+        `${user}` === (/\/tmux-(\d+)\/[^/]+$/.exec(path)?.[1] ?? `${user}`);
+  return pids.flatMap((pid) => socketsOf(pid, table)).filter(fits);
+}
+
+/** With PrivateTmp=, another server may have the very same path. */
 function allGoToTmux({ own, others }: Servers, askings: readonly Asking[]): boolean {
-  const table = unixSockets();
-  return askings.every(({ text, user }) => {
-    const named = socketNamedBy(text) ?? "default";
-    const fits = (path: string): boolean =>
-      named.startsWith("/")
-        ? path === named
-        : basename(path) === basename(named) &&
-          `${user}` === (/\/tmux-(\d+)\/[^/]+$/.exec(path)?.[1] ?? `${user}`);
-    const fitting = (pids: readonly number[]) => pids.flatMap((pid) => socketsOf(pid, table)).filter(fits);
+  return askings.every((asking) => {
+    const [table, named] = [unixSockets(), socketNamedBy(asking.text) ?? "default"];
     // The call that a step stands for is judged too.
-    if (user === undefined)
+    if (asking.user === undefined)
       return own.some((pid) => socketsOf(pid, table).some((path) => basename(path) === basename(named)));
-    return fitting(own).length > 0 && fitting(others).every((path) => fitting(own).includes(path));
+    const meant = socketsMeant(own, asking);
+    return meant.length > 0 && socketsMeant(others, asking).every((path) => meant.includes(path));
   });
 }
 
 const sessionIn = (text: string) => /(?:^|\s)-[a-zA-Z]*[Srx][a-zA-Z]*\s+([^\s-]\S*)/.exec(text)?.[1];
 
+/** screen also takes `OWNER/NAME` and `PID.NAME`. */
 function sessionAskedBy({ text }: Asking): string | undefined {
-  const session = sessionIn(text.slice(text.indexOf("screen")));
+  const session = sessionIn(text.slice(text.indexOf("screen")))?.replace(/.*\//, "");
   return /^(\d+)\./.exec(session ?? "")?.[1] ?? session;
 }
 
-/** A server keeps the arguments that have named its session. */
-const namesOfScreens = (servers: readonly number[]): string[] =>
-  servers.flatMap((pid) => {
+const SCREENS = "/run/screen";
+const namesIn = (folder: string): string[] => attempt(() => readdirSync(folder), []);
+
+/** A server keeps the arguments that have named its session, and its socket follows a new name. */
+function namesOfScreens(servers: readonly number[]): string[] {
+  const sockets = namesIn(SCREENS).flatMap((folder) => namesIn(join(SCREENS, folder)));
+  return servers.flatMap((pid) => {
     const words = attempt(() => readFileSync(`/proc/${pid}/cmdline`, "utf8"), "");
-    return [`${pid}`, sessionIn(words.replaceAll("\0", " ")) ?? ""];
+    const current = sockets.flatMap((name) => (name.startsWith(`${pid}.`) ? name.replace(/^\d+\./, "") : []));
+    return [`${pid}`, sessionIn(words.replaceAll("\0", " ")) ?? "", ...current];
   });
+}
 
 const allGoToScreen = (servers: readonly number[], askings: readonly Asking[]): boolean =>
   askings.every((asking) => namesOfScreens(servers).includes(sessionAskedBy(asking) ?? "-"));
 
+const userOf = (pid: number): number =>
+  Number(/^Uid:\s+(\d+)/m.exec(attempt(() => readFileSync(`/proc/${pid}/status`, "utf8"), ""))?.[1]);
+
 /** Whether the call is known to reach one of the `others`. Never for any other launcher. */
 export function goesToOthers(launcher: string, { own, others }: Servers, asking: Asking): boolean {
+  const { user, text } = asking;
   // Without its caller, a socket's name may also be that of another user's server.
   if (launcher === "tmux")
-    return (
-      (asking.user !== undefined || own.length === 0) && allGoToTmux({ own: others, others: own }, [asking])
-    );
+    return user === undefined
+      ? own.length === 0 && allGoToTmux({ own: others, others: [] }, [asking])
+      : socketsMeant(own, asking).length === 0 && socketsMeant(others, asking).length > 0;
   if (launcher !== "screen") return false;
+  const isOfAnyUser = user === undefined || sessionIn(text)?.includes("/") === true;
+  const reached = others.filter((pid) => isOfAnyUser || userOf(pid) === user);
   // screen takes the beginning of a name, or the only session there is.
   const session = sessionAskedBy(asking);
-  if (session === undefined) return own.length === 0 && others.length > 0;
-  return !allGoToScreen(own, [asking]) && namesOfScreens(others).some((name) => name.startsWith(session));
+  if (!session) return own.length === 0 && reached.length > 0;
+  return !allGoToScreen(own, [asking]) && namesOfScreens(reached).some((name) => name.startsWith(session));
 }
 
 /** Undefined for any other launcher. */

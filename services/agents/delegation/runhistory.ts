@@ -22,6 +22,9 @@ export function noteRuns(): void {
 /** Also if it has been restarted since. */
 export const ranBefore = (unit: string, time: Millis): boolean => (runningSince.get(unit) ?? time) < time;
 
+export const unitsThatRanBefore = (time: Millis): string[] =>
+  [...runningSince.keys()].filter((unit) => ranBefore(unit, time));
+
 /** No program changes what these ask about. */
 const FIXED =
   "ACPower|Architecture|Capability|ControlGroup|CPU|Firmware|FirstBoot|Kernel[CV]|Memory|Security|Virt";

@@ -60,11 +60,12 @@ export interface Named {
   readonly restarted: readonly string[];
   readonly stopped: readonly string[];
   /** Those of the `restarted` that only get a signal to end. */
-  readonly killed: readonly string[];
+  readonly killed?: readonly string[];
+  /** Those that get a signal after which most servers go on, and a few end in order. */
+  readonly signalled?: readonly string[];
 }
 
 const KILLS = /^kill$|(^|\.)Kill(Unit)?$/;
-/** Servers go on after these. One that does not, ends at once. */
 const MILD_SIGNAL = /^(-s|--signal=|int32:)?((SIG)?(HUP|USR[12]|CONT|WINCH)|1|10|12)$/;
 
 /** Pure. */
@@ -76,6 +77,7 @@ export function namedBy(words: readonly string[]): Named {
     restarted: [...(has(/restart/i) ? started : []), ...ifRunning],
     stopped: namesToStop(words),
     killed: has(KILLS) && !has(MILD_SIGNAL) ? ifRunning : [],
+    signalled: has(KILLS) && has(MILD_SIGNAL) ? ifRunning : [],
   };
 }
 
@@ -85,6 +87,14 @@ async function endedBy({ started, restarted, stopped }: Named, time: Millis): Pr
   const rivals = await statesOf(await neighboursOf(tree, ["Conflicts", "ConflictedBy"]));
   const beaten = rivals.flatMap(([unit, { busy, stoppedAt }]) => (busy || stoppedAt >= time ? unit : []));
   return withDependants([...restarted, ...stopped, ...beaten]);
+}
+
+/** Those whose main process has not ended since that time. Takes patterns too. */
+async function aliveAmong(names: readonly string[] | undefined, time: Millis): Promise<string[]> {
+  const states = await statesOf(await neighboursOf(names ?? [], ["Id"]));
+  return states.flatMap(([unit, { active, mainEndedAt }]) =>
+    active === "active" && mainEndedAt < time ? unit : [],
+  );
 }
 
 export const hasBegunSince =
@@ -103,12 +113,14 @@ export async function setOffBy(named: Named, time: Millis) {
   const stopping = (await statesOf(ended)).filter(
     ([, { busy, active }]) => active === "deactivating" || (busy && active === "active"),
   );
-  const dying = (await statesOf(await neighboursOf(named.killed, ["Id"]))).filter(
-    ([, { active, mainEndedAt }]) => active === "active" && mainEndedAt < time,
-  );
-  const ending = await withDependants([...stopping, ...dying].map(([unit]) => unit));
+  const ending = await withDependants([
+    ...stopping.map(([unit]) => unit),
+    ...(await aliveAmong(named.killed, time)),
+  ]);
+  const afterSuccess = await neighboursOf(await aliveAmong(named.signalled, time), ["OnSuccess"]);
+  const next = await treeOf([...afterSuccess, ...(await followersOf([...ending, ...afterSuccess], AT_END))]);
   // Each unit pulls the early boot in, and systemd skips much of it.
-  const [next, earlyBoot] = [await treeOf(await followersOf(ending, AT_END)), await treeOf(["basic.target"])];
+  const earlyBoot = await treeOf(["basic.target"]);
   const others = (
     await statesOf(all.filter((unit) => !unit.endsWith(".target") && !earlyBoot.includes(unit)))
   ).filter(([unit, state]) => state.loaded && !startsAtBoot(state) && !ranBefore(unit, time));

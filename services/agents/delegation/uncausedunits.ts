@@ -10,7 +10,7 @@ import { hasBootedBy, isShuttingDown, systemctl } from "../systemctl.ts";
 import { attempt } from "../tags.ts";
 import { monotonicNow, plainStates, runs, type UnitState } from "../unit.ts";
 import { isOfBoot } from "../unitstate.ts";
-import { isOrder, makesUnit, namesToRestart, reachOf } from "./askedunits.ts";
+import { ENABLES, isOrder, makesUnit, namesToRestart, reachOf } from "./askedunits.ts";
 import {
   beginningOf,
   isHelper,
@@ -27,7 +27,7 @@ import { followersAmong, isOfBus, madeBy, possibleCauses, unexplained } from "./
 import { unitsEnabledSince, unitsNamedBy } from "./enabledunits.ts";
 import { populatedUnits, unitsListed } from "./livingunits.ts";
 import { maySkipBoot, ranBefore } from "./runhistory.ts";
-import { AT_END, followersOf, namedBy, treeOf, withDependants } from "./setoff.ts";
+import { AT_END, followersOf, JOBS_MS, namedBy, statesOf, treeOf, withDependants } from "./setoff.ts";
 import { isUsersOrder, type UserUnit, userUnitsBegunSince } from "./userunits.ts";
 
 /** For so long, a call explains what begins. A member's next start makes the same call again. */
@@ -169,6 +169,17 @@ export async function endOf({ pid, begunAt }: OwnCall): Promise<void> {
   while (existsSync(`/proc/${pid}`) && bootNow() < begunAt + CALL_MS) await wait(ECHO_MS);
 }
 
+/** Waits for a stop or restart that the client has not waited for. Resolves with whether there was one. */
+export async function endOfJobs({ words, begunAt }: OwnCall): Promise<boolean> {
+  const { restarted, stopped } = namedBy(words);
+  const units = await withDependants([...restarted, ...stopped]);
+  const isAtWork = async () =>
+    (await statesOf(units)).some(([, { busy, active }]) => busy || active === "deactivating");
+  let hasWaited = false;
+  for (; bootNow() < begunAt + CALL_MS && (await isAtWork()); hasWaited = true) await wait(JOBS_MS);
+  return hasWaited;
+}
+
 /** Those that have begun during a call, although no setting leads to them. Throws as the above. */
 export async function unitsBeside({ words, pid, begunAt }: OwnCall): Promise<string[]> {
   // Of an earlier daemon's time, nobody knows what strangers have asked for.
@@ -191,7 +202,10 @@ export async function stopsWithoutCause(begunAt: Millis, earlier: readonly Call[
 
 /** Those with a new link to the boot that no call explains. A package enables its new units without one. */
 export async function linksWithoutCause(begunAt: Millis, earlier: readonly Call[] = []): Promise<string[]> {
-  const named = [...earlier, ...callsSince(begunAt)].flatMap(({ words }) => unitsNamedBy(words));
+  const calls = [...earlier, ...callsSince(begunAt)];
+  // One call may link many units, as by `Also=` or a preset.
+  if (calls.some(({ words }) => words.some((word) => ENABLES.test(word) || word === "preset-all"))) return [];
+  const named = calls.flatMap(({ words }) => unitsNamedBy(words));
   const units = (await unitsEnabledSince(monotonicNow() - (bootNow() - begunAt))).filter(
     (unit) => !unit.includes("@.") && !hasOwnGuard(unit) && !mentions(named, unit),
   );

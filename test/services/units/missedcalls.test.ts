@@ -208,3 +208,11 @@ test("G14: the next daemon takes back a link that was made between two daemons",
   assert.equal((await newDriver().ask("stop")).value, null);
   assert.equal((await machine.tryRun(["systemctl", "is-enabled", "demo"])).stdout, "disabled\n");
 });
+
+test("the next daemon spares an older unit that systemd restarts", async () => {
+  await machine.run(["sh", "-c", "systemctl start demo; sleep 0.1"]);
+  await newDriver().ask("start", command("sleep 999"));
+  await machine.run(["sh", "-c", "pkill -KILL -f '[u]nitdriver'; systemctl kill demo; sleep 0.5"]);
+  assert.equal((await newDriver().ask("stop")).value, null);
+  assert.equal(await stateOf("demo"), "active");
+});

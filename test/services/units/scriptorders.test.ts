@@ -156,6 +156,7 @@ test("G14: work in another's tmux is an order, and in the member's own it is non
   for (const start of [
     inServer("other"),
     thrice("tmux -L other send-keys later Enter"),
+    `ln -sfn /tmp /run/linked; ${thrice("tmux -S /run/linked/tmux-0/other send-keys later Enter")}`,
     thrice("tmux -L other run-shell -b -d 1000 true"),
     thrice("tmux -L other display -p '#(true)'"),
     null,

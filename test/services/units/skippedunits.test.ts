@@ -322,7 +322,7 @@ test("G14: a follower is an order although the end of its unit takes long", asyn
   t.after(() => machine.tryRun(["systemctl", "kill", "-sKILL", "front"]));
   await bootWith(t, { "front.service": slow }, ["front"]);
   const driver = newDriver();
-  for (const call of ["kill front", "stop --no-block front"]) {
+  for (const call of ["kill -s CONT front", "kill front", "stop --no-block front"]) {
     const answer = await driver.ask("start", await withoutWord(thrice(`systemctl ${call}`)));
     assert.match(String(answer.value), /start demo\.service/, call);
     assert.equal((await driver.ask("stop")).value, null);
@@ -366,4 +366,11 @@ test("a slow restart or a mild signal is no order for a report that does not beg
   await bootWith(t, { "front.service": front }, ["front"]);
   const start = await withoutWord("systemctl restart front; systemctl kill -s CONT front");
   assert.equal((await newDriver().ask("start", start)).value, null);
+});
+
+test("G14: a call lasts until the stop has ended for which its client does not wait", async (t) => {
+  const stops = "ExecStop=sleep 3\nExecStopPost=systemctl start --no-block demo\nRestart=";
+  await bootWith(t, { "front.service": server("").replace("Restart=", stops) }, ["front"]);
+  const answer = await newDriver().ask("start", await withoutWord(thrice("systemctl stop --no-block front")));
+  assert.match(String(answer.value), /start demo\.service/);
 });
