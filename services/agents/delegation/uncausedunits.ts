@@ -172,7 +172,10 @@ export async function endOf({ pid, begunAt }: OwnCall): Promise<void> {
 /** Waits for a stop or restart that the client has not waited for. Resolves with whether there was one. */
 export async function endOfJobs({ words, begunAt }: OwnCall): Promise<boolean> {
   const { restarted, stopped } = namedBy(words);
-  const units = await withDependants([...restarted, ...stopped]);
+  // A target may wait for the whole boot, and a member for this verdict.
+  const units = (await withDependants([...restarted, ...stopped])).filter(
+    (unit) => !unit.endsWith(".target") && !hasOwnGuard(unit),
+  );
   const isAtWork = async () =>
     (await statesOf(units)).some(([, { busy, active }]) => busy || active === "deactivating");
   let hasWaited = false;

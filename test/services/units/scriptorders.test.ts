@@ -82,7 +82,8 @@ test("a script with hard proofs may restart a unit of the boot, and make a scope
     "systemd-run --scope true",
   ];
   const driver = newDriver();
-  assert.equal((await driver.ask("start", await withoutWord(thrice(calls.join("; "))))).value, null);
+  const order = { ...(await withoutWord(thrice(calls.join("; ")))), renewed: true };
+  assert.equal((await driver.ask("start", order)).value, null);
   await sleep(3000);
   assert.deepEqual(driver.exits, []);
 });
