@@ -49,6 +49,9 @@ export function unitRuns(): UnitRuns {
   return runs;
 }
 
+/** Not so in a chroot that only has systemd's folder of units. */
+export const showsRuns = (): boolean => existsSync(RUNS);
+
 const STARTS_MAX = 1000;
 /** When each service has last begun, by the boot-time clock, oldest first. */
 const starts = new Map<string, Millis>();

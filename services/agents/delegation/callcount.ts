@@ -10,7 +10,8 @@ export const SYSTEMD_CLIENTS = ["systemctl", "systemd-run", "busctl", "dbus-send
  * equal events that follow each other, so the reads of a file keep its loads apart.
  */
 export const PERL_CALL_COUNT = String.raw`
-my ($IN_ACCESS, $OVERFLOW, $DUE_CS, $unread, $due, $unanswered, %is_client) = (1, -1, 25, 0);
+my ($IN_ACCESS, $OVERFLOW, $DUE_CS, $SWEEP_CS) = (1, -1, 25, 0.3);
+my ($unread, $due, $unanswered, $sweep_at, %is_client) = (0);
 my $counted_from = my $drained = my $unread_from = clock();
 sub inode_of { return join(':', (stat $_[0])[0, 1]) }
 sub mark_counted_clients {
@@ -24,8 +25,16 @@ sub count_loads {
     next if $watch != $OVERFLOW && !($is_client{$watch} && $mask & $IN_OPEN);
     if (!@searched) { ($unread, $counted_from) = (0, clock()); next }
     ($due, $unread_from) = (clock() + $DUE_CS, $drained) if !$due;
+    $sweep_at = clock() + $SWEEP_CS if $unread <= 0;
     $unread += $watch == $OVERFLOW ? 1e6 : 1;
   }
+}
+# A shell runs its last command in its own process. A search of all is slow, so the newest get a head start.
+sub older_callers {
+  return if $unread <= 0 || clock() < $sweep_at;
+  opendir(my $all, '/proc') or return;
+  $sweep_at = clock() + 3 * $SWEEP_CS;
+  return grep { /^\d/ } readdir($all);
 }
 sub count_read {
   my ($pid, $words, $FORKED_ONLY) = (@_, 0x40);

@@ -90,7 +90,7 @@ sub newest { return get('/proc/loadavg') =~ /(\d+)$/ ? ($1 - 32 .. $1) : () }
 sub search {
   my ($until) = @_;
   for my $place ($unread > 0 || $is_searched{'${ANYWHERE}'} ? '${ANYWHERE}' : (), @searched, @searched ? $users : ()) {
-    for my $pid (reverse($place eq '${ANYWHERE}' ? newest() : processes($place))) {
+    for my $pid (reverse($place eq '${ANYWHERE}' ? (older_callers(), newest()) : processes($place))) {
       return if clock() > $until;
       next if get("/proc/$pid/comm") !~ /^(${CLIENTS.join("|")})(: client)?$/;
       my $words = get("/proc/$pid/cmdline") or next;

@@ -6,9 +6,8 @@ import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
 import { hasOwnGuard } from "../reserved.ts";
-import { hasSystemd } from "../systemctl.ts";
 import { monotonicNow } from "../unit.ts";
-import { type BegunUnit, isOfSystem, recordStarts } from "./begununits.ts";
+import { type BegunUnit, isOfSystem, recordStarts, showsRuns } from "./begununits.ts";
 import { type Call, type CallWatch, type Miss, settleCalls, watchCalls } from "./calls.ts";
 import { LAUNCH_MS } from "./launchedwork.ts";
 import { dropNote, keepNoted, type Start } from "./openstarts.ts";
@@ -103,7 +102,7 @@ export class MissedCalls {
   /** Call it just before the start. */
   constructor(suspect: Suspect, over: AbortSignal) {
     [this.#suspect, this.#over] = [suspect, over];
-    if (!hasSystemd() || over.aborted) return;
+    if (!showsRuns() || over.aborted) return;
     noteRuns();
     recordStarts();
     MissedCalls.#all.add(this);

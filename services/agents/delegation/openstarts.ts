@@ -7,11 +7,12 @@ import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
+import { cgroupMount } from "../cgroup.ts";
 import { hasOwnGuard } from "../reserved.ts";
 import { bootId } from "../storage/kernelfiles.ts";
-import { attempt } from "../tags.ts";
+import { attempt, tagOf } from "../tags.ts";
 import { monotonicNow } from "../unit.ts";
-import { afterRecentCalls, type Call, settleCalls } from "./calls.ts";
+import { afterRecentCalls, type Call, type HeardCall, settleCalls } from "./calls.ts";
 import { describeDisabled, disableSince } from "./enabledunits.ts";
 import type { LeftWork } from "./leftwork.ts";
 import { unitsThatRanBefore } from "./runhistory.ts";
@@ -125,17 +126,22 @@ export function keepNoted(start: Start): void {
   if (!isRenewing) void renewNotes();
 }
 
+interface Places {
+  readonly leftWork: LeftWork;
+  cgroups(member: string): readonly string[];
+}
+
 /** Those that an earlier daemon has left. */
 export class OpenStarts {
   readonly #folder: string;
-  readonly #leftWork: LeftWork;
+  readonly #places: Places;
   readonly #warn: (member: string, text: string) => void;
   readonly #strangers: readonly Call[];
   readonly #older: readonly string[];
   readonly #notes = new Map<string, Note>();
 
-  constructor(runtimeDirectory: string, leftWork: LeftWork, warn: (member: string, text: string) => void) {
-    [this.#folder, this.#leftWork, this.#warn] = [runtimeDirectory, leftWork, warn];
+  constructor(runtimeDirectory: string, places: Places, warn: (member: string, text: string) => void) {
+    [this.#folder, this.#places, this.#warn] = [runtimeDirectory, places, warn];
     ({ calls: this.#strangers = [], older: this.#older = [] } = read(join(runtimeDirectory, STRANGERS)));
     for (const file of readdirSync(runtimeDirectory).filter((each) => each.endsWith(SUFFIX))) {
       const { since, until = 0 } = read(join(runtimeDirectory, file));
@@ -169,7 +175,7 @@ export class OpenStarts {
     if (note === undefined) return false;
     const [systemUnits, units] = await Promise.all([
       this.#unitsOf(member, note),
-      isLongOver(note) ? [] : userUnitsWithoutCause(note.since, this.#strangers),
+      isLongOver(note) ? [] : userUnitsWithoutCause(note.since, this.#callsOfOthers(member, note)),
       this.#undoLinks(member, note),
     ]);
     const names = [...systemUnits, ...units.map(({ unit }) => unit)];
@@ -180,18 +186,27 @@ export class OpenStarts {
         member,
         `the last daemon has ended during its start, and ${refusal}. It must end with the member`,
       );
-      this.#leftWork.record(member, { refusal, processes: [], systemUnits, units });
+      this.#places.leftWork.record(member, { refusal, processes: [], systemUnits, units });
     }
     rmSync(fileOf({ runtimeDirectory: this.#folder, name: member }), { force: true });
     return names.length > 0;
+  }
+
+  /** The new watcher may read a call of the member before anything judges those. */
+  #callsOfOthers(member: string, { since }: Note): () => Call[] {
+    const tag = tagOf(this.#folder, member);
+    const isOwn = ({ cgroup, watches }: HeardCall): boolean =>
+      watches.some((watch) => watch.tag === tag) ||
+      this.#places.cgroups(member).some((each) => `${cgroupMount()}${cgroup}/`.startsWith(`${each}/`));
+    return () => [...this.#strangers, ...callsSince(since).filter((call) => !isOwn(call))];
   }
 
   /** The lasting ones that have begun, or that will follow a stop. */
   async #unitsOf(member: string, note: Note): Promise<string[]> {
     const { since, until } = note;
     const toBootTime = bootNow() - monotonicNow();
-    const begun = [...(await unitsWithoutCause(since, { earlier: this.#strangers }))];
-    const stopped = isLongOver(note) ? [] : await stopsWithoutCause(since, this.#strangers);
+    const begun = [...(await unitsWithoutCause(since, { heard: this.#callsOfOthers(member, note) }))];
+    const stopped = isLongOver(note) ? [] : await stopsWithoutCause(since, this.#callsOfOthers(member, note));
     const named = { started: [], restarted: [], stopped };
     const ahead = stopped.length === 0 ? [] : (await setOffBy(named, since - toBootTime)).ahead;
     const [own = [], ofOthers = []] = [true, false].map((isOwn) =>
@@ -207,7 +222,7 @@ export class OpenStarts {
 
   async #undoLinks(member: string, note: Note): Promise<void> {
     const { since } = note;
-    const linked = isLongOver(note) ? [] : await linksWithoutCause(since, this.#strangers);
+    const linked = isLongOver(note) ? [] : await linksWithoutCause(since, this.#callsOfOthers(member, note));
     for (const unit of await disableSince(linked, monotonicNow() - (bootNow() - since)))
       this.#warn(member, describeDisabled(unit));
   }

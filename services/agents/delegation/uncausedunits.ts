@@ -10,7 +10,7 @@ import { hasBootedBy, isShuttingDown, systemctl } from "../systemctl.ts";
 import { attempt } from "../tags.ts";
 import { monotonicNow, plainStates, runs, type UnitState } from "../unit.ts";
 import { isOfBoot } from "../unitstate.ts";
-import { ENABLES, isOrder, makesUnit, namesToRestart, reachOf } from "./askedunits.ts";
+import { ENABLES, isOrder, makesUnit, namesToRestart, namesToStart, reachOf } from "./askedunits.ts";
 import {
   beginningOf,
   isHelper,
@@ -107,13 +107,11 @@ async function askedAmong(begun: Begun, calls: readonly Call[]): Promise<string[
     asked.push(...made.flatMap(({ unit, state }) => (state.loaded ? [] : unit)));
   for (const { words } of new Map(calls.map((call) => [call.words.join(" "), call])).values()) {
     const order = isOrder(words) ? words : ["systemctl", "start", ...namesToRestart(words)];
+    const names = namesToStart(order);
+    // What a member's text starts is the very question, so only its settings explain anything.
+    const reach = names.some(hasOwnGuard) ? treeOf(names) : reachOf(order, 0).then(({ units }) => units);
     // systemd refuses the question about a name that is none.
-    asked.push(
-      ...(await reachOf(order, 0).then(
-        ({ units }) => units,
-        () => [],
-      )),
-    );
+    asked.push(...(await reach.catch(() => [])));
   }
   return asked;
 }
@@ -135,24 +133,23 @@ async function followingAmong(begun: Begun, calls: readonly Call[], from: Millis
   ];
 }
 
+/** The calls that may explain something. It is asked after systemd, so that it knows the call behind each answer. */
+type Heard = () => readonly Call[];
+
 interface Question {
   /** If it asks what this call has led to, neither the call nor one of the units that it names explains anything. */
   readonly own?: readonly string[];
-  /** Those that an earlier daemon has heard. */
-  readonly earlier?: readonly Call[];
+  readonly heard?: Heard;
 }
 
 /** `begunAt` is by the boot-time clock. Throws if systemd does not answer. */
-export async function unitsWithoutCause(
-  begunAt: Millis,
-  { own = [], earlier = [] }: Question = {},
-): Promise<Begun> {
+export async function unitsWithoutCause(begunAt: Millis, { own = [], heard }: Question = {}): Promise<Begun> {
   const from = monotonicNow() - (bootNow() - begunAt);
   const listed = await unitsListed();
   const begun = await begunSince(from, listed);
   // A shutdown starts units of its own, and ends all others.
   if (begun.size === 0 || (await isShuttingDown())) return new Map();
-  const calls = [...earlier, ...callsSince(begunAt)].filter(
+  const calls = (heard?.() ?? callsSince(begunAt)).filter(
     ({ words, cgroup }) => words.join(" ") !== own.join(" ") && !mentions(own, basename(cgroup)),
   );
   const caused = [...(await askedAmong(begun, calls)), ...(await followingAmong(begun, calls, from))];
@@ -193,19 +190,19 @@ export async function unitsBeside({ words, pid, begunAt }: OwnCall): Promise<str
 }
 
 /** The services that are stopping, although no call since that time has asked for it. Throws as the above. */
-export async function stopsWithoutCause(begunAt: Millis, earlier: readonly Call[] = []): Promise<string[]> {
+export async function stopsWithoutCause(begunAt: Millis, heard?: Heard): Promise<string[]> {
   const jobs = await systemctl(["list-jobs", "--no-legend", "--full"]);
   const units = [...jobs.matchAll(/^\s*\d+\s+(\S+\.service)\s+(?:stop|restart)\s/gm)]
     .map(([, unit = ""]) => unit)
     .filter((unit) => !(isLogin(unit) || isOwnHelper(unit) || hasOwnGuard(unit)));
   if (units.length === 0 || (await isShuttingDown())) return [];
-  const asked = await endedByAny([...earlier, ...callsSince(begunAt)]).catch(() => []);
+  const asked = await endedByAny(heard?.() ?? callsSince(begunAt)).catch(() => []);
   return units.filter((unit) => !mentions(asked, unit));
 }
 
 /** Those with a new link to the boot that no call explains. A package enables its new units without one. */
-export async function linksWithoutCause(begunAt: Millis, earlier: readonly Call[] = []): Promise<string[]> {
-  const calls = [...earlier, ...callsSince(begunAt)];
+export async function linksWithoutCause(begunAt: Millis, heard?: Heard): Promise<string[]> {
+  const calls = heard?.() ?? callsSince(begunAt);
   // One call may link many units, as by `Also=` or a preset.
   if (calls.some(({ words }) => words.some((word) => ENABLES.test(word) || word === "preset-all"))) return [];
   const named = calls.flatMap(({ words }) => unitsNamedBy(words));
@@ -220,10 +217,7 @@ export async function linksWithoutCause(begunAt: Millis, earlier: readonly Call[
 }
 
 /** Those in the managers of users. Nothing tells them apart, so any order there explains them all. */
-export async function userUnitsWithoutCause(
-  begunAt: Millis,
-  earlier: readonly Call[] = [],
-): Promise<UserUnit[]> {
-  const isExplained = [...earlier, ...callsSince(begunAt)].some(({ words }) => isUsersOrder(words));
+export async function userUnitsWithoutCause(begunAt: Millis, heard?: Heard): Promise<UserUnit[]> {
+  const isExplained = (heard?.() ?? callsSince(begunAt)).some(({ words }) => isUsersOrder(words));
   return isExplained ? [] : userUnitsBegunSince(monotonicNow() - (bootNow() - begunAt));
 }

@@ -56,7 +56,7 @@ export class ServicePlaces {
     mkdirSync(runtimeDirectory, { recursive: true, mode: 0o700 });
     this.#unitCgroups = recallUnitCgroups(runtimeDirectory);
     this.leftWork = new LeftWork(runtimeDirectory);
-    this.openStarts = new OpenStarts(runtimeDirectory, this.leftWork, warn);
+    this.openStarts = new OpenStarts(runtimeDirectory, this, warn);
     markBoot(runtimeDirectory);
     const guarded = guardedCgroups(this.guards);
     for (const [name, { cgroup }] of this.#unitCgroups) {

@@ -216,3 +216,31 @@ test("the next daemon spares an older unit that systemd restarts", async () => {
   assert.equal((await newDriver().ask("stop")).value, null);
   assert.equal(await stateOf("demo"), "active");
 });
+
+test("a stranger's call is read although an old shell runs it in its own process", async () => {
+  await machine.write(
+    "/etc/systemd/system/asked.service",
+    "[Service]\nExecStartPre=sleep 1\nExecStart=sleep 1000\n",
+  );
+  const driver = newDriver();
+  await driver.ask("start", command("sleep 999"));
+  await machine.run(["sh", "-c", "for i in $(seq 50); do /bin/true; done; exec systemctl start asked"]);
+  await wait(3000);
+  assert.deepEqual([driver.exits, await stateOf("asked")], [[], "active"]);
+  await machine.run(["systemctl", "stop", "asked"]);
+});
+
+test("G14: the node's own start of a unit does not explain what that unit's text starts", async () => {
+  await machine.write(
+    "/run/up",
+    `#!/bin/sh\nuntil [ -e /run/now ]; do sleep 0.02; done; ${START_DEMO}; rm /run/now`,
+  );
+  await machine.write(
+    "/etc/systemd/system/wrap.service",
+    "[Service]\nExecStart=sh -c 'sh /run/up; exec sleep 999'\n",
+  );
+  assert.equal((await newDriver().ask("start", { unit: "wrap.service" })).value, null);
+  await machine.run(["sh", "-c", BETWEEN]);
+  assert.equal((await newDriver().ask("stop")).value, null);
+  assert.equal(await stateOf("demo"), "inactive");
+});
