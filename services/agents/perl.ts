@@ -40,6 +40,7 @@ const numberOf = (...row: readonly number[]): number => row.at(ARCHITECTURES.ind
 export const SYSTEM_CALLS = {
   connect: numberOf(42, 362, 283, 328, 362, 203),
   sendto: numberOf(44, 369, 290, 335, 369, 206),
+  ppoll: numberOf(271, 309, 336, 281, 302, 73),
   seccomp: numberOf(317, 354, 383, 358, 348, 277),
   clock: numberOf(228, 265, 263, 246, 260, 113),
   prctl: numberOf(157, 172, 172, 171, 172, 167),

@@ -170,6 +170,9 @@ for (const [end, line] of Object.entries({ "is killed": "", "has succeeded": "& 
       line !== "",
     );
     await until("its mark", GONE_MS, 50, () => isFound() || null);
+    // As systemd does when the daemon's unit ends, also between two restarts.
+    await tryRun(["find", cgroupMount(), "-type", "d", "-name", "overdue.stalled.*", "-delete"]);
+    assert.ok(isFound(), "the mark outlasts the removal of empty cgroups");
     await run(["fsfreeze", "-u", at]);
     await until("its end", GONE_MS, 50, () => !isFound() || null);
   });

@@ -100,9 +100,11 @@ sub hold_connects {
   return syscall(${SYSTEM_CALLS.seccomp}, $SET_FILTER, $NEW_LISTENER, $program);
 }
 sub serve_connects {
-  my ($RECEIVE, $SEND, $CONTINUE, $listener, $seconds, $set) = (0xc0502100, 0xc0182101, 1, @_, '');
-  vec($set, fileno($listener), 1) = 1 if $listener;
-  select($set, undef, undef, $seconds) > 0 && ioctl($listener, $RECEIVE, my $notice = "\0" x 80) or return;
+  my ($RECEIVE, $SEND, $CONTINUE, $READABLE, $listener, $seconds) = (0xc0502100, 0xc0182101, 1, 1, @_);
+  my $poll = pack('i s s', $listener ? fileno($listener) : -1, $READABLE, 0);
+  syscall(${SYSTEM_CALLS.ppoll}, $poll, 1, my $wait = pack('l! l!', 0, $seconds * 1e9), 0, 0);
+  # select would take the end of the filter's last process for a notice, and older kernels then wait for ever.
+  unpack('x6 s', $poll) & $READABLE && ioctl($listener, $RECEIVE, my $notice = "\0" x 80) or return;
   my ($id, $thread, $fd) = unpack('a8 L x20 Q', $notice);
   my ($pid) = get("/proc/$thread/status") =~ /^Tgid:\s+(\d+)/m;
   my ($socket) = readlink("/proc/$thread/fd/$fd") =~ /^socket:(.*)/;
@@ -141,7 +143,8 @@ sub mark_overdue { return $cgroup && $mark && mkdir("$cgroup/$mark") }
 sub stay_overdue {
   my ($holds) = @_;
   mark_overdue() && defined(my $keeper = fork()) or return;
-  return put("$cgroup/cgroup.procs", $keeper) if $keeper;
+  # systemd removes the empty cgroups of a unit that ends.
+  return put("$cgroup/$mark/cgroup.procs", $keeper) if $keeper;
   open($_, '+<', '/dev/null') for *STDIN, *STDOUT, *STDERR;
   do { sleep(1) } while $holds->();
   exit 0;
