@@ -119,10 +119,10 @@ async function mainAmong(pids: readonly string[]): Promise<string | undefined> {
   return pids[0];
 }
 
-/** Such an sbd does not reset a machine that has lost its disks for as long as Pacemaker is well. */
+/** Such an sbd does not reset a machine that has lost its disks for as long as Pacemaker or Corosync is well. */
 export async function followsPacemaker(pid = ""): Promise<boolean> {
   for (const child of (await procFile(pid, `task/${pid}/children`)).match(/\d+/g) ?? [])
-    if ((await procFile(child, "cmdline")).startsWith("sbd: watcher: Pacemaker")) return true;
+    if (/^sbd: watcher: (Pacemaker|Cluster)/.test(await procFile(child, "cmdline"))) return true;
   return false;
 }
 
@@ -192,7 +192,7 @@ export function thisSbd(runtime: string): Sbd {
       if (shared !== null)
         return `this node may not reset its machine if sbd stops, because ${shared}; use a device that cuts power`;
       if (await followsPacemaker(pid))
-        return "sbd watches Pacemaker, so it may outlive its disks; restart it with SBD_PACEMAKER=no";
+        return "sbd watches Pacemaker, so it may outlive its disks; restart it with SBD_PACEMAKER=no and no -P";
       if (disksOfSbd.length < 3) return keepMark(run);
       start.hasAllDisks ||= !(await lacksDisk(unread, start.steps));
       return start.hasAllDisks

@@ -182,5 +182,6 @@ test("R8: an sbd that watches Pacemaker is found", async (t) => {
     return String(parent.pid);
   };
   assert.equal(await followsPacemaker(await inquisitorOf("sbd: watcher: /dev/a - slot: 0")), false);
-  assert.equal(await followsPacemaker(await inquisitorOf("sbd: watcher: Pacemaker")), true);
+  for (const watched of ["Pacemaker", "Cluster"])
+    assert.equal(await followsPacemaker(await inquisitorOf(`sbd: watcher: ${watched}`)), true);
 });

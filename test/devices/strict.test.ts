@@ -494,7 +494,8 @@ test("R8: fence_sbd: settle must cover the disks' msgwait, and most disks must h
     return t.diagnostic("only root can make a block device");
   const header = fileWith("Timeout (msgwait) : 1\n");
   const sbd = fileWith(
-    `#!/bin/sh\ngrep -q hangs $2.slots && exec sleep 60\n[ $3 = dump ] && exec cat ${header}\ncat $2.slots\n`,
+    `#!/bin/sh\ngrep -q hangs $2.slots && exec sleep 60\n[ $3 = dump ] && exec cat ${header}\n` +
+      "cat $2.slots\n! grep -q unreadable $2.slots\n",
   );
   const read = (settle: string, ...messages: string[]) => {
     for (const [i, disk] of disks.entries()) writeFileSync(`${disk}.slots`, `0 left ${messages[i]}\n`);
@@ -510,6 +511,7 @@ test("R8: fence_sbd: settle must cover the disks' msgwait, and most disks must h
   assert.match(await read("1s", "off", "off", "off\n1 left.stopped exit"), /sbd was stopped on that machine/);
   assert.equal(await read("1s", "hangs", "off", "off\n1 left.stopped clear"), "off");
   assert.equal(await read("1s", "hangs", "clear", "off"), "on");
+  assert.equal(await read("1s", "clear", "off\nunreadable", "off"), "on", "a cut list may lack the mark");
   rmSync(disks[2]!);
   assert.equal(await read("1s", "off", "off", ""), "off", "one of three may be lost");
   writeFileSync(header, "Timeout (watchdog) : 90\nTimeout (loop)     : 1\nTimeout (msgwait)  : 10\n");

@@ -306,7 +306,9 @@ def sbd(agent):
     """The agent reads the message on the last disk, and as soon as it is written."""
 
     def ask(options, disk, command):
-        return subprocess.run([options["--sbd-path"], "-d", disk, command], stdout=subprocess.PIPE).stdout.decode()
+        """A list that an error has cut short could have the node's slot, and lack its mark."""
+        answer = subprocess.run([options["--sbd-path"], "-d", disk, command], stdout=subprocess.PIPE)
+        return answer.stdout.decode() if answer.returncode == 0 else ""
 
     all_disks, sound = agent.parse_sbd_devices, []
 
