@@ -58,6 +58,8 @@ const LEGACY_DROP_IN = "90-leasehold.conf";
 /** Added to systemd's timeouts, so that Leasehold's own expire first and are reported. */
 const LONGER_MS = 5000;
 
+const aliasLine = (alias: string): string => `# The document names it by the alias ${alias}.\n`;
+
 const assertionOf = (at: string): string => `AssertPathIsMountPoint=${at.replaceAll("%", "%%")}\n`;
 
 /** Under maintenance, a unit runs on without a mount that a revision has added. */
@@ -176,12 +178,13 @@ export class Reservations {
       if (this.#write(due(each, state), state)) changed = true;
     }
     const kept = new Set([...this.#wanted.keys(), ...inUse].flatMap((unit) => this.#namesOf(unit)));
-    // An alias may have gone, while its unit is still there and runs on the holder.
-    const permitsOfMissing = units.flatMap(({ unit, name }) =>
-      states.get(unit)?.loaded === false ? `=${filesOf(this.#runtimeDirectory, name).permit}\n` : [],
-    );
+    // An alias may have gone, or passed to another unit, while its former one still runs on the holder.
+    const marks = units.flatMap(({ unit, name }) => [
+      aliasLine(unit),
+      ...(states.get(unit)?.loaded === false ? [`=${filesOf(this.#runtimeDirectory, name).permit}\n`] : []),
+    ]);
     for (const { unit, file, text } of dropInsWith(`ConditionPathExists=${this.#runtimeDirectory}/`)) {
-      if (kept.has(unit) || permitsOfMissing.some((permit) => text.includes(permit))) continue;
+      if (kept.has(unit) || marks.some((mark) => text.includes(mark))) continue;
       removeDropIn(file);
       changed = true;
     }
@@ -257,8 +260,11 @@ export class Reservations {
     if (state !== undefined) this.#ownNames.set(unit, state.names[0] ?? unit);
     let isChanged = superseded;
     for (const name of this.#namesOf(unit)) {
-      const found = right.find((each) => FOLDERS.some((folder) => readText(fileIn(folder, name)) === each));
-      if (found === undefined) writeDropIn(name, text);
+      const last = name === unit ? "" : aliasLine(unit);
+      const found = right
+        .map((each) => each + last)
+        .find((each) => FOLDERS.some((folder) => readText(fileIn(folder, name)) === each));
+      if (found === undefined) writeDropIn(name, text + last);
       else keepSpare(name, found);
       isChanged ||= found === undefined;
     }

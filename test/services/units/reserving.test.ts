@@ -421,6 +421,13 @@ test("R15: a unit that the document names by an alias is reserved by both names,
   await driver.ask("reserve", { unit: "mysql.service" });
   await machine.tryRun(["systemctl", "start", "mariadb"]);
   assert.equal(await state(), "inactive");
+  // On the holder, the alias may still lead to the former unit.
+  await machine.write("/etc/systemd/system/percona.service", "[Service]\nExecStart=sleep 1000\n");
+  await machine.run(["ln", "-s", "percona.service", "/etc/systemd/system/mysql.service"]);
+  await machine.run(["systemctl", "daemon-reload"]);
+  await driver.ask("reserve", { unit: "mysql.service" });
+  await machine.tryRun(["systemctl", "start", "mariadb"]);
+  assert.equal(await state(), "inactive");
   await driver.ask("reserve", { unit: "demo.service" });
   assert.equal(await has("/etc/systemd/system/mariadb.service.d"), false);
 });
