@@ -68,7 +68,10 @@ test("X6: an option in the superblock that defeats the journal must be in the do
     await start(forced);
     await stop(forced);
   }
-  await sh(`tune2fs -E mount_opts= -o ^nobarrier ${device}`);
+  await sh(`tune2fs -E mount_opts= -o nobarrier ${device}`);
+  await start(memberOn("stored.data", device, "barrier"));
+  await stop(memberOn("stored.data", device, "barrier"));
+  await sh(`tune2fs -o ^nobarrier ${device}`);
   await start(memberOn("stored.data", device));
   await stop(memberOn("stored.data", device));
 });
@@ -87,7 +90,7 @@ test("X6: a file system without a journal is checked after a crash, and not moun
     assert.match(await sh(`dumpe2fs -h ${device} 2>&1`), /state: +clean$/m);
     // A file without a name needs a person's decision.
     for (const order of ["write /etc/passwd lost", "unlink lost", "ssv state 0"]) await change(order);
-    await assert.rejects(start(member), /without a journal and not unmounted, .*run e2fsck -f/s);
+    await assert.rejects(start(member), /not unmounted, .*Unattached inode \d+.*run e2fsck -f/s);
     await stop(member);
     await sh(`e2fsck -fy ${device} 2>&1 || [ $? = 1 ]`);
   }

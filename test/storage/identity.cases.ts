@@ -225,6 +225,20 @@ test("a start reads a partition that another node has grown", { skip: isContaine
   assert.equal(Number(await sh(`blockdev --getsize64 ${whole}p1`)), 32 << 20);
 });
 
+test("a grown partition is read before its check", { skip: isContainer || noAgents }, async (t) => {
+  await sh(`truncate -s 64M wide.img; ${writeTable("wide.img", 16)}`);
+  const whole = await attach("wide.img");
+  t.after(() => sh(`partx --delete ${whole}`));
+  await sh(`partx --update ${whole}; ${writeTable("wide.img", 32)}`);
+  await sh("mkfs.ext4 -Fq -O ^has_journal -E offset=1048576 wide.img 32M");
+  await sh("debugfs -w -R 'ssv state 0' 'wide.img?offset=1048576' 2>&1");
+  const parameters = { device: `${whole}p1`, directory: `${folder}/wide`, fstype: "ext4" };
+  const member = resource("wide.data", "ocf", "heartbeat:Filesystem", parameters);
+  await start(member);
+  await stop(member);
+  assert.match(await sh(`dumpe2fs -h ${whole}p1 2>&1`), /state: +clean$/m);
+});
+
 test("X12: a node reaches a disk by its partition table, although it lacks the partitions", async () => {
   await sh(`truncate -s 2M table.img; ${writeTable("table.img", 1, process.pid)}`);
   const id = `uuid:${(await sh("blkid -p -s PTUUID -o value table.img")).trim()}`;

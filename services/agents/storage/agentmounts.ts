@@ -58,7 +58,8 @@ export function withMountsElsewhere(resource: Resource, agent: ResourceAgent): R
       const refusal = await objection(resource, seen, operation);
       if (refusal !== null) throw new Error(refusal);
       await requireClearedDisk(resource, seen.place, operation);
-      if (mountAt(seen.place.at) === undefined) {
+      const isNew = mountAt(seen.place.at) === undefined;
+      if (isNew) {
         const users = isSharedInGroup(mount.source, operation)
           ? []
           : await usersOfDisks(seen.place, operation);
@@ -68,9 +69,9 @@ export function withMountsElsewhere(resource: Resource, agent: ResourceAgent): R
             "found-active",
           );
         await requireUnusedByGroup(resource, seen.place.at, operation);
-        await requireRecoverable(resource, seen.place, operation);
       }
       await learnLayout(resource, seen.place, operation);
+      if (isNew) await requireRecoverable(resource, seen.place, operation);
       if (seen.place.disk !== null) noteAsMounted(mount.source, seen.place.disk, operation);
       await agent.start(operation);
       const made = mountAt(seen.place.at);

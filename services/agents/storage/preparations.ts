@@ -34,9 +34,9 @@ export async function learnLayout(
   if (whole) await run(["sh", "-c", RESIZE, disk.path, whole]);
   // Before Linux 6.4 the scan claims each device, so it needs them free.
   if (!isBtrfs(resource.clearedDisk?.fileSystem ?? "")) return;
-  const { output } = await launch(["sh", "-c", SCAN, disk.path]);
+  await launch(["sh", "-c", SCAN, disk.path]);
   // The scan has also waited for a copy that was too slow for the last look (X10).
-  if (!output.includes("num_devices")) await requireClearedDisk(resource, source, operation);
+  await requireClearedDisk(resource, source, operation);
 }
 
 /**
@@ -48,6 +48,10 @@ my ($magic, $state, $features, $flags, $options) = unpack('@56 v v @92 V @256 V 
 print join(",", $features & 4 ? () : "bare", $state & 1 ? () : "unclean",
   $flags & 0x100 ? "nobarrier" : (), $options)
   if $magic == 0xEF53`;
+
+/** Each refusal ends with the same two lines, which would hide its cause. */
+const CHECK = `said=$(e2fsck -p "$0" 2>&1); status=$?
+printf '%s\\n' "$said" | sed '/UNEXPECTED INCONSISTENCY/,$d' | grep .; exit $status`;
 
 /** Linux mounts what no journal has repaired, and each write then damages it further (X6). */
 export async function requireRecoverable(
@@ -61,7 +65,11 @@ export async function requireRecoverable(
   const found = (await run(["sh", "-c", `${flush}exec perl -e "$0" "$1"`, SUPERBLOCK, path])).output
     .trim()
     .split(",");
-  const stored = found.find((option) => defeatsJournal(option) && !written.includes(option));
+  // The kernel reads the member's options last.
+  const isSettled = (option: string): boolean =>
+    written.includes(option) ||
+    (option.includes("barrier") && written.some((own) => /^barrier(=1)?$/.test(own)));
+  const stored = found.find((option) => defeatsJournal(option) && !isSettled(option));
   if (stored !== undefined)
     throw new Error(
       `the superblock of ${path} has the option ${stored}, so a takeover after a power cut loses data; remove it by ` +
@@ -75,7 +83,7 @@ export async function requireRecoverable(
     );
   if (!found.includes("unclean")) return;
   // 1 means that it has repaired something.
-  const { status, summary } = await launch(["e2fsck", "-p", path]);
+  const { status, summary } = await launch(["sh", "-c", CHECK, path]);
   if (status !== 0 && status !== 1)
     throw new Error(
       `${name} was used without a journal and not unmounted, and e2fsck -p ${summary}; ` +
