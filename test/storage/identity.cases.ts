@@ -5,11 +5,14 @@ import { once } from "node:events";
 import { existsSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
 import { type TestContext, test } from "node:test";
+import { parseYaml } from "../../configuration/yaml.ts";
+import { copyableDisks } from "../../daemon/resources/copyable.ts";
 import { cgroupMount } from "../../services/agents/cgroup.ts";
 import { ambiguityOf } from "../../services/agents/storage/identity.ts";
 import { listMounts } from "../../services/agents/storage/mounts.ts";
 import { diskOf, NamedMounts } from "../../services/agents/storage/namedmounts.ts";
 import { canReach, pathOf } from "../../services/agents/storage/signatures.ts";
+import { documentOf, yamlWith } from "../services/resources/documents.ts";
 import { folder, isMounted, node, outsider, resource, runner, sh, start, stop } from "./bench.ts";
 import { attach, identityIn, isContainer, memberOn, newDisk, noAgents, noBtrfs, noXfs } from "./loops.ts";
 
@@ -59,6 +62,19 @@ test("X10: a copy from before the group's mount is not the group's disk", async 
   await stop(member);
   await sh(`tune2fs -T 20200101 ${device}`);
   assert.equal(await isOld(), undefined, "a check begins the count anew");
+});
+
+test("X10: a new disk needs a WWID or a count of mounts", { skip: noBtrfs }, async (t) => {
+  await sh("truncate -s 120M virtual.img; mkfs.btrfs -q virtual.img");
+  const [virtual, counted] = [await attach("virtual.img"), await newDisk("counted")];
+  const problemsOf = (device: string, isNew = true) => {
+    const yaml = yamlWith(`{filesystem: ${device}, at: /srv/a}`);
+    return copyableDisks(documentOf(yaml), parseYaml("c.yaml", yaml), isNew ? null : documentOf(yaml));
+  };
+  assert.match((await problemsOf(virtual))[0]?.text ?? "", /has no WWID, and with btrfs .* --force/);
+  assert.deepEqual([await problemsOf(counted), await problemsOf(virtual, false)], [[], []]);
+  await withId(t, virtual, "8");
+  assert.deepEqual(await problemsOf(virtual), []);
 });
 
 test("X10: a start names the mounted copy that keeps XFS from its disk", { skip: noXfs }, async (t) => {

@@ -52,7 +52,10 @@ async function read({ disk, image }: Source, run: RunProgram, isMounted: boolean
   );
   // Each node may name another device of one Btrfs.
   const medium = type === "btrfs" ? "" : mediumOf(disk ? extentOf(disk.number) : extentOfFile(path));
-  const age = /^ext[234]$/.test(type ?? "") && !isWorldwide(medium) && mounts !== undefined && { mounts };
+  // The copy of a disk has its volumes, with their UUIDs.
+  const age = /^ext[234]$/.test(type ?? "") &&
+    !medium.startsWith("wwid ") &&
+    mounts !== undefined && { mounts };
   return { found: { fileSystem: type && uuid ? `${type} ${uuid}` : "", medium, ...age }, journal };
 }
 
