@@ -141,8 +141,8 @@ export async function inspectOutlet(
 }
 
 const describeFailure = (node: NodeId): string =>
-  `did not switch ${node} off when it was told to, or another node fell silent meanwhile. ` +
-  "Correct what `leasehold fence history` names or the cabling, " +
+  `did not switch ${node} off when it was told to, or did not get the order, or another node fell silent ` +
+  "meanwhile. It is still tried, and may work. Correct what `leasehold fence history` names or the cabling, " +
   `or raise its timeout if it was only late, and prove that: leasehold fence test ${node} --really`;
 
 /** The newest answers, with what is known of each outlet now. A finding does not wait for the next query (F10). */

@@ -1,7 +1,7 @@
-/** A failed shot may have cut one of two supplies. Its node must not run on the other alone (F9). */
+/** A failed shot may have cut one of two supplies. Its node must not be left on the other, which may be dead (F9). */
 import type { NodeId } from "../../consensus/core/types.ts";
 import { switchesOn } from "../../consensus/ledger/fencepolicy.ts";
-import { reachOf } from "../../consensus/ledger/shots.ts";
+import { isConfirmedOff, reachOf } from "../../consensus/ledger/shots.ts";
 import type { Outlet } from "../../consensus/ledger/types.ts";
 import { includes } from "../../fencing/policy.ts";
 import type { NodeParts } from "../parts.ts";
@@ -18,7 +18,7 @@ function mayRestore(parts: NodeParts, node: NodeId): boolean {
   return (
     switchesOn(document) &&
     document?.arbitration?.switchOn !== false &&
-    isHeard(parts, node) &&
+    (isHeard(parts, node) || !isConfirmedOff(replica.ledger, node)) &&
     !isWished &&
     !isBusy
   );
@@ -35,12 +35,16 @@ export async function restoreSupplies(parts: NodeParts, since: number, settled: 
     const key = JSON.stringify([name, at, level]);
     if (node === undefined || settled.has(key) || !mayRestore(parts, node)) continue;
     const hasLanded = parts.wallClock() > at + reachOf(replica.ledger, node);
+    // The shot at a silent node may yet give its proof.
+    const wasHeard = isHeard(parts, node);
+    if (!wasHeard && !hasLanded) continue;
     const read = await Promise.all(level.map((outlet) => inspectHere(parts, outlet)));
     const statusOf = (outlet: Outlet) => read[level.findIndex((each) => includes([each], outlet))]?.status;
     const off = outlets.filter((outlet) => statusOf(outlet) === "off");
     // A node that runs while all are off has other supplies, and F10 must see that.
     const isWrong = read.every(({ status }) => status === "off");
-    if (isWrong || (hasLanded && outlets.every((outlet) => statusOf(outlet) === "on"))) settled.add(key);
+    if ((isWrong && wasHeard) || (hasLanded && outlets.every((outlet) => statusOf(outlet) === "on")))
+      settled.add(key);
     if (isWrong || off.length === 0 || !mayRestore(parts, node)) continue;
     const { attempts } = await fencing.power(
       { node, action: "on", outlets: off, until: Number.MAX_SAFE_INTEGER },

@@ -325,7 +325,7 @@ test("the history tells an order that is under way from one whose daemon has end
   assert.deepEqual(await actions(), ["off FAILED", "off FAILED"]);
 });
 
-test("F9: the next daemon gives a supply back that a failed shot has cut, once the node is heard", async (t) => {
+test("F9: the next daemon gives a supply back that a failed shot has cut", async (t) => {
   const dead = { device: "dead", outlet: "1" };
   for (const wasInDoubt of [false, true]) {
     const { state, pdu, ledger, boot } = await rack(t);
@@ -351,6 +351,11 @@ test("F9: the next daemon gives a supply back that a failed shot has cut, once t
       [await isOnAfter(null, "obeys"), await isOnAfter(5, "dead"), await isOnAfter(5, "obeys")],
       [false, false, !wasInDoubt],
     );
+    if (wasInDoubt) continue;
+    await next.fencing.power({ ...order, outlets: [outlet, dead] });
+    assert.equal(await isOnAfter(null, "obeys"), false);
+    state.wallClock += 60_000;
+    assert.equal(await isOnAfter(null, "obeys"), true, "its other feed may be dead");
   }
 });
 
