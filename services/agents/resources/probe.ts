@@ -81,6 +81,12 @@ export function probeResource(
     if (taken !== null) return { type: "unclear", why: taken };
     if (state === "failed" && mayHaveDisk && !provesAbsence(spec, health, around)) return inDoubt(why);
     if (setting !== null) return { type: "unfit", why: setting };
+    // Newer versions of the agent say "stopped" when the engine is down.
+    if (state === "stopped" && spec.standsAlone && spec.subject === "heartbeat:docker") {
+      const { status, summary } = await operation.run(["sh", "-c", "docker version >/dev/null"]);
+      if (status !== 0)
+        return { type: "unfit", why: `its engine does not answer: docker version ${summary}` };
+    }
     // A later member may fail only because the earlier ones are not here.
     return state === "failed" && (spec.position === 0 || spec.standsAlone) ? { type: "unfit", why } : null;
   }).catch((error) => {

@@ -257,6 +257,7 @@ test("a node whose container engine is down is unfit, and an image that it lacks
   assert.equal((await runner.probe(spec))?.type, "unfit");
   assert.equal(await runner.probe(after("unit: docker.service")), null);
   on("monitor", "", "engine");
+  assert.match((await runner.probe(spec))?.why ?? "", /^its engine does not answer/);
   on("start", "exit 6", "engine");
   await assert.rejects(start(spec), { cause: "wrong-here" });
   await runner.stop(spec.name, 0);
