@@ -41,5 +41,5 @@ export const describeOtherDisk = (member: string, name: string, found: DiskIdent
   `run on that machine: leasehold forget ${member} (it is ${describeDisk(found)}, and was ${describeDisk(known)})`;
 
 export const describeOldCopy = (member: string, name: string): string =>
-  `${name} is a copy here, from before the group's first mount; attach the shared disk itself. If you have restored ` +
+  `${name} is a copy here, from before the group's last mount; attach the shared disk itself. If you have restored ` +
   `it, run on that machine: leasehold forget ${member}`;

@@ -31,7 +31,7 @@ export interface DiskIdentity {
   readonly medium: string;
   /** The media that have an id: of all devices of a Btrfs, or of an external log. Sorted, and never empty. */
   readonly parts?: readonly string[];
-  /** Of an ext2 to ext4 without a WWID: the time of its last check, and how often it was mounted since, as "TIME N". */
+  /** Of an ext2 to ext4 without a WWID: the time of its last mount, its count of mounts, and the KiB written. */
   readonly mounts?: string;
 }
 export interface KnownDisk extends DiskIdentity {

@@ -20,12 +20,14 @@ export const hasOtherPart = ({ parts: a = [] }: DiskIdentity, { parts: b = [] }:
 export const isWrongFor = (a: DiskIdentity, b: DiskIdentity): boolean =>
   isAnother(a, b) || hasOtherPart(a, b);
 
-/** `later` was read after `earlier`, and lacks one of its mounts. So it is a copy, or was restored from one. */
+/**
+ * `later` was read after `earlier`, and lacks its last mount. So it is a copy, or was restored from one. e2fsck and
+ * tune2fs set the count back, so it only excuses a mount by a machine whose clock is behind.
+ */
 export function lacksMount(later: DiskIdentity, earlier: DiskIdentity): boolean {
-  const [[checked, count] = [], [checkedThen, countThen] = []] = [later, earlier].map(({ mounts }) =>
-    mounts?.split(" "),
-  );
-  return !isAnother(later, earlier) && checked === checkedThen && Number(count) < Number(countThen);
+  const [now, then] = [later, earlier].map(({ mounts = "" }) => mounts.split(" ").map(Number.parseFloat));
+  const [time = 0, count = 0, written = 0] = now!.map((value, at) => value - then![at]!);
+  return !isAnother(later, earlier) && time < 0 && !(count > 0 && written > 0);
 }
 
 export const identityIn = ({ fileSystem, medium, parts = [], mounts }: DiskIdentity) => ({

@@ -9,7 +9,7 @@ import { disksIn, run } from "./twonames.ts";
 /** A machine's clone gets a copy of these. It reaches DRBD, AoE or Ceph over the network, as the original does. */
 const OF_THE_MACHINE = /^DEVNAME=(sd|vd|xvd|nvme|loop)/m;
 
-/** The type of the file system, if this machine has it on a disk without an id, and it counts no mounts. */
+/** The type of the file system, if this machine has it on a disk without an id, and it notes no mounts. */
 async function copyableType(name: string): Promise<string | null> {
   const source = await findSource(name, run);
   if (source.disk === null) return null;

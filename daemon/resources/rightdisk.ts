@@ -41,13 +41,13 @@ export interface DiskSurroundings extends Expected {
 export function expectedOf(ledger: Ledger, self: NodeId, group: GroupName, name: string): Expected {
   const lease = ledger.leases.get(group);
   const known = knownDiskOf(lease, name);
-  if (known !== undefined) return { known, elsewhere: [] };
+  const isDue = lease?.state === "held" && lease.holder?.node === self && lease.report?.state === "running";
+  if (known !== undefined) return { known, elsewhere: [], ...(isDue && known.mounts && { isDue }) };
   const elsewhere = (ledger.document?.nodes ?? []).flatMap(({ name: node }) => {
     const ready = node === self ? null : currentSession(ledger, node)?.ready;
     const found = ready?.disks?.find((each) => each.group === group && each.name === name);
     return found === undefined || ready?.leaving ? [] : { node, ...identityIn(found) };
   });
-  const isDue = lease?.state === "held" && lease.holder?.node === self && lease.report?.state === "running";
   return { elsewhere, ...(isDue && { isDue }) };
 }
 
@@ -94,16 +94,18 @@ export function judgeDisk(
   choice: KnownDisk | null,
 ): DiskVerdict {
   const name = mountedNameOf(spec);
-  const { found, isMounted, use, doubt, hangs, isUnrelated, activeLayer, ambiguity, parts } = survey;
+  const { found, isMounted, use, doubt, hangs, isUnrelated, activeLayer, ambiguity } = survey;
   const { known } = around;
   const isOpen = around.mayChoose || around.isStarting;
   const isChosen = (disk: DiskIdentity | undefined): boolean =>
     !!choice && !!disk && isIdentical(disk, choice) && !hasOtherPart(disk, choice);
   const isRecorded = isChosen(known) && !lacksMount(choice!, known!);
   const keepsChoice = choice?.name === name && isOpen && !isRecorded && isChosen(found ?? choice);
-  // As after `btrfs replace`.
-  const hasChanged = known && parts && around.isHolder && parts.join() !== known.parts?.join();
-  const changed = hasChanged && { name, ...identityIn({ ...known, parts }), chosen: true as const };
+  // As after `btrfs replace`, or a new mount.
+  const { parts = known?.parts ?? [], mounts = known?.mounts ?? "" } = survey;
+  const hasChanged =
+    known && around.isHolder && (`${parts}` !== `${known.parts ?? ""}` || mounts !== (known.mounts ?? ""));
+  const changed = hasChanged && { name, ...identityIn({ ...known, parts, mounts }), chosen: true as const };
   // A look from before the record may lack that mount too.
   const isOldCopy = survey.isOldCopy && found && known && lacksMount(found, known);
   const other: ProbeFinding | null | undefined = isOldCopy

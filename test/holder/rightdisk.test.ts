@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { test } from "node:test";
 import type { NodeId } from "../../consensus/core/types.ts";
+import { lacksMount } from "../../consensus/ledger/knowndisks.ts";
 import { openRound } from "../../consensus/ledger/rounds.ts";
 import {
   type DiskIdentity,
@@ -80,14 +81,35 @@ test("X10: a disk that the holder finds during a round is looked for in another"
 
 test("X10: a node whose disk lacks the group's mount is unfit, until an operator chooses that disk", () => {
   const { there, judge } = withDisk();
-  const mounted = (count: number) => ({ fileSystem: "ext4 1111", medium: "", mounts: `1700 ${count}` });
+  const mounted = (count: number) => ({
+    fileSystem: "ext4 1111",
+    medium: "",
+    mounts: `${1700 + count} ${count} 9`,
+  });
   there(mounted(1), true);
   const copy = { found: mounted(0), isOldCopy: true } as const;
   const { finding, offer } = judge(copy);
   assert.match(`${finding?.type}: ${finding?.why}`, /^unfit: .* is a copy here/);
   assert.equal(judge({ found: mounted(0) }).finding, null, "a look from before the record");
+  const isOld = (mounts: string) => lacksMount({ ...mounted(0), mounts }, mounted(1));
+  assert.equal(isOld("1701 0 9"), false, "tune2fs -C 0");
+  assert.equal(isOld("1650 2 10"), false, "a later mount by a slow clock");
+  assert.equal(isOld("1650 5 8"), true, "a copy from before the last e2fsck");
   there(judge(copy, offer).report!, true);
   assert.partialDeepStrictEqual(judge(copy, offer), { finding: null, keepsChoice: false });
+});
+
+test("X10: each holder renews the record of the last mount", () => {
+  const { world, here, there, judge } = withDisk();
+  const first = { fileSystem: "ext4 1111", medium: "", mounts: "1700 1 9" };
+  here(first, true);
+  world.grant();
+  here();
+  there();
+  assert.equal(judge({ mounts: first.mounts }, null, SELF).report, null);
+  assert.equal(judge({ mounts: "1800 2 20" }).report, null, "of another node");
+  here(judge({ mounts: "1800 2 20" }, null, SELF).report!, true);
+  assert.equal(judge({ found: first, isOldCopy: true }).finding?.type, "unfit");
 });
 
 test("X10: a disk that an earlier member brings up has rounds of its own, until it is known", () => {

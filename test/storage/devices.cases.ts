@@ -568,15 +568,17 @@ test("a bind mount can put one file over another", async () => {
   await stop(member);
 });
 
-test("X6: no member starts while a mount of its group has gone", async () => {
+test("X6: only force unmounts a member, no other starts then, and the stop names what was written since", async () => {
   const member = memberOn("lost.data", await newDisk("lost"));
   await start(member);
   const next = memberOn("lost.next", await newDisk("next"));
-  await sh("umount lost.data");
+  await assert.rejects(sh("umount lost.data"), /busy/);
+  await sh("umount -l lost.data; sleep 0.1; echo confirmed >lost.data/order");
   await assert.rejects(start(next), /lost.data has failed/);
   assert.match(exits[0] ?? "", /no longer at|is not mounted/);
   await assert.rejects(start(next), /lost.data has failed/);
   await stop(member);
+  await warning(/files such as \S+lost.data\/order were then written to this machine's own disk/);
 });
 
 test("X11: a disk or image in a spelling that no node reserves is not mounted", async () => {

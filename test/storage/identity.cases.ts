@@ -60,11 +60,15 @@ test("X10: a copy from before the group's mount is not the group's disk", async 
   assert.equal(await isOld(), true);
   await assert.rejects(start({ ...member, clearedDisk }), /is a copy here.* leasehold forget cloned/);
   await stop(member);
-  await sh(`tune2fs -T 20200101 ${device}`);
-  assert.equal(await isOld(), undefined, "a check begins the count anew");
+  await start(member);
+  const renewed = await runner.survey(member, { sought: [clearedDisk], isKnown: true });
+  assert.equal(renewed.mounts, (await identityIn(member)).mounts);
+  await stop(member);
+  await sh(`tune2fs -C 0 ${device}; e2fsck -fp ${device}`);
+  assert.equal(await isOld(), undefined);
 });
 
-test("X10: a new disk needs a WWID or a count of mounts", { skip: noBtrfs }, async (t) => {
+test("X10: a new disk needs a WWID, or a file system that notes its mounts", { skip: noBtrfs }, async (t) => {
   await sh("truncate -s 120M virtual.img; mkfs.btrfs -q virtual.img");
   const [virtual, counted] = [await attach("virtual.img"), await newDisk("counted")];
   const problemsOf = (device: string, isNew = true) => {

@@ -89,7 +89,7 @@ test("X6: a bind mount takes over only a mount of its own folder, and its stop s
   await sh("umount mail; mount --bind spool mail");
   await start(member);
   await warning(/was mounted already/);
-  await sh("umount mail; mount -t tmpfs stranger mail");
+  await sh("umount -l mail; mount -t tmpfs stranger mail");
   await stop(member);
   assert.ok(isMounted(at));
 });

@@ -9,7 +9,7 @@ import { ResourceRecords } from "../resources/records.ts";
 import { ruleOutOtherMounts } from "./bootmounts.ts";
 import { findSource, mountPointOf, namesDisk } from "./disks.ts";
 import { usersOfDisks } from "./diskusers.ts";
-import { BY_LOOP, inTheWay, isForReading, isWronglyReadOnly } from "./filesystem.ts";
+import { asMount, BY_LOOP, inTheWay, isForReading, isWronglyReadOnly } from "./filesystem.ts";
 import { formerDisks, nameOf, noteAsMounted, noteLoop, usersOfOwnDisks } from "./formerdisks.ts";
 import { requireClearedDisk } from "./identity.ts";
 import { awaitMountsAbove, whyMountIsMissed } from "./latemounts.ts";
@@ -18,7 +18,6 @@ import { otherGroupsOn, spareOriginals } from "./othermounts.ts";
 import { forgetMount, hasNote, notedMount, noteMount, ownMount, type Place } from "./ownmount.ts";
 import { learnLayout, requireRecoverable, requireUnusedByGroup, thaw } from "./preparations.ts";
 import { whyReplaced, whyStaleBind } from "./replaced.ts";
-import { withShutdownOrder } from "./shutdownorder.ts";
 import { nameUsers } from "./users.ts";
 
 const NEVER_WRITABLE = ["iso9660", "squashfs", "erofs", "udf"];
@@ -40,7 +39,7 @@ export function withMountsElsewhere(resource: Resource, agent: ResourceAgent): R
   // The script of Linux-HA has the options as its fourth argument.
   const parameters = { options: resource.args[3] ?? "", ...resource.parameters };
   const member = { ...resource, parameters };
-  return withShutdownOrder(mount.at, {
+  return asMount(mount.at, {
     ...agent,
     objection: async (operation) =>
       (await agent.objection?.(operation)) ??

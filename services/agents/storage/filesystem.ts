@@ -27,6 +27,7 @@ import { awaitMountsAbove, whyMountIsMissed } from "./latemounts.ts";
 import { isWithin, listMounts, type Mount, mountsToward, withMountsOn } from "./mounts.ts";
 import { otherGroupsOn, spareOriginals } from "./othermounts.ts";
 import { forgetMount, notedMount, noteMount, ownMount, type Place, showsWhatIsAsked } from "./ownmount.ts";
+import { withPin } from "./pin.ts";
 import { learnLayout, requireRecoverable, requireUnusedByGroup, thaw, twinOf } from "./preparations.ts";
 import { whyReplaced, whyStaleBind } from "./replaced.ts";
 import { withShutdownOrder } from "./shutdownorder.ts";
@@ -72,8 +73,12 @@ const READ_ONLY = ["ro", "emergency_ro", "shutdown"];
 const KILL_AFTER = 0.25;
 const GIVE_UP_AFTER = 0.75;
 
+/** Adds what each member that mounts needs. */
+export const asMount = (at: string, agent: ResourceAgent): ResourceAgent =>
+  withShutdownOrder(at, withPin(at, agent));
+
 export function filesystemAgent(resource: Resource): ResourceAgent {
-  return withShutdownOrder(resource.parameters.at ?? "", {
+  return asMount(resource.parameters.at ?? "", {
     start: (operation) => start(resource, operation),
     monitor: async (operation) => examine(resource, await placeOf(resource, operation), operation),
     stop: (operation) => stop(resource, operation),
@@ -200,7 +205,9 @@ async function examine(resource: Resource, place: Place, operation: Operation): 
         ? `the path to ${subject} is gone`
         : `${subject} now names ${disk.path}, but ${mount.source} is mounted at ${at}`,
     );
-  const found = mountsToward(at).at(-1);
+  const table = listMounts();
+  if (!table.some(({ id }) => id === mount.id)) return failed(`${subject} is not mounted at ${at}`);
+  const found = mountsToward(at, table).at(-1);
   if (found?.id !== mount.id)
     return failed(
       `${subject} is mounted at ${mount.at}, but ${at} leads to ${found?.source} at ${found?.at}`,

@@ -21,9 +21,10 @@ import { devicesWithin, extentOf, extentOfFile, extentOfMedium, mediumOf } from 
 import { isBtrfs, mountedPartsOf, type Parts, partsOf } from "./parts.ts";
 import { copyOf } from "./signatures.ts";
 
-/** The superblock of an ext2 to ext4 counts its mounts, from 0 after each check. */
-const MOUNTS = `open(my $disk, "<", $ARGV[0]) or exit; read($disk, my $block, 1092) == 1092 or exit;
-my ($count, $checked) = unpack(q(@1076 v @1088 V), $block); print "MOUNTS=$checked $count$/"`;
+/** Each mount of an ext2 to ext4 writes these to its superblock. */
+const MOUNTS = `open(my $disk, "<", $ARGV[0]) or exit; read($disk, my $block, 1408) == 1408 or exit;
+my ($time, $count, $low, $high) = unpack(q(@1068 V @1076 v @1400 V V), $block);
+printf("MOUNTS=%u %u %.0f$/", $time, $count, $low + $high * 2**32)`;
 
 /**
  * The direct read comes first. If a disk hangs, a program that is killed in a cached read blocks every later open.

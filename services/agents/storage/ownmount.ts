@@ -29,7 +29,7 @@ export interface Place {
 
 type Owner = Pick<Operation, "name" | "runtimeDirectory">;
 
-const noteOf = ({ name, runtimeDirectory }: Owner): string => join(runtimeDirectory, `@mount-${name}`);
+export const noteOf = ({ name, runtimeDirectory }: Owner): string => join(runtimeDirectory, `@mount-${name}`);
 
 /** The kernel reuses the numbers of file systems without a device. Btrfs names any of its devices. */
 const identityOf = ({ at, number, root, type, source }: Mount): string =>

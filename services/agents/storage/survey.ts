@@ -51,6 +51,8 @@ export interface Survey {
   readonly isOldCopy?: true;
   /** Those of the group's mounted Btrfs, which can change under its holder. */
   readonly parts?: readonly string[];
+  /** What the group's mount has written to a known disk. */
+  readonly mounts?: string;
   /** A volume or an array below it that is active, with the remedy (X5). */
   readonly activeLayer?: string;
   /** That a copy answers to the name too, with the remedy (X10). */
@@ -69,15 +71,17 @@ export interface Survey {
 const READ_MS: Millis = 5000;
 
 export function createSurveyor(deps: OperationDeps) {
-  const turns = new Queues();
+  const [turns, mountsRead] = [new Queues(), new Map<string, string>()];
   return (spec: ResourceSpec, request: SurveyRequest): Promise<Survey> =>
-    turns.inTurn(spec.name, () => survey(deps, spec, request));
+    turns.inTurn(spec.name, () => survey(deps, spec, request, mountsRead));
 }
 
+/** `mountsRead`: by member, what has been read since its start. */
 async function survey(
   deps: OperationDeps,
   spec: ResourceSpec,
   { sought, isKnown, isWitness }: SurveyRequest,
+  mountsRead: Map<string, string>,
 ): Promise<Survey> {
   const name = mountedNameOf(spec);
   const isStarted = () =>
@@ -103,14 +107,22 @@ async function survey(
       return mountsById(sought, operation);
     }).catch((error): Survey => (sought.some(isAttached) ? { doubt: messageOf(error) } : {}));
   const wasStarted = isStarted();
-  // An open device could make the stop of the member below it fail.
-  if (wasStarted && isKnown) {
+  const look = () =>
+    step("read", READ_MS, (operation) => read(spec, wasStarted, sought, operation)).catch(
+      (error): Survey => ({ hangs: messageOf(error) }),
+    );
+  if (!wasStarted) mountsRead.delete(spec.name);
+  else if (isKnown) {
+    // Only once, because an open device could make the stop of the member below it fail.
+    if (sought[0]?.mounts && !mountsRead.has(spec.name)) {
+      const { found, isMounted } = await look();
+      if (isMounted && found?.mounts && !isAnother(found, sought[0])) mountsRead.set(spec.name, found.mounts);
+    }
     const parts = sought.flatMap(({ fileSystem }) => (isBtrfs(fileSystem) ? mountedPartsOf(fileSystem) : []));
-    return parts.length === 0 ? {} : { parts };
+    const mounts = mountsRead.get(spec.name);
+    return { ...(parts.length > 0 && { parts }), ...(mounts && { mounts }) };
   }
-  const seen = await step("read", READ_MS, (operation) => read(spec, wasStarted, sought, operation)).catch(
-    (error): Survey => ({ hangs: messageOf(error) }),
-  );
+  const seen = await look();
   if (wasStarted) return seen.found === undefined ? {} : seen;
   // The member's own probe covers the disk that its name means. Nodes that disagree start nothing.
   const elsewhere = sought.filter(

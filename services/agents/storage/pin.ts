@@ -1,0 +1,53 @@
+/**
+ * Keeps a member's mount busy, so that a plain `umount` fails (X6). A service may have no file open at that moment,
+ * and would go on writing to the folder below.
+ */
+import { setTimeout as wait } from "node:timers/promises";
+import { processesIn } from "../cgroup.ts";
+import { plain } from "../checks/answers.ts";
+import type { Operation, ResourceAgent } from "../resources/agent.ts";
+import { attempt } from "../tags.ts";
+import { textOf } from "./kernelfiles.ts";
+import { hasLostMount, noteOf } from "./ownmount.ts";
+
+/** As `fuser` and `lsof` show it. */
+const NAME = "leasehold-mount";
+/** The mount of a single file is no place to stay in. */
+const PIN = `chdir($ARGV[0]) or exit; $0 = "${NAME}"; exit if fork() // 1; close($_) for *STDIN, *STDOUT, *STDERR; sleep`;
+const LOOK_MS = 2;
+const LOOKS = 500;
+
+const pinsOf = ({ cgroup }: Operation): number[] =>
+  processesIn(cgroup).filter((pid) => textOf(`/proc/${pid}/comm`).trim() === NAME);
+
+async function unpin(operation: Operation): Promise<void> {
+  for (let looks = 0, pins = pinsOf(operation); pins.length > 0 && looks < LOOKS; looks++) {
+    for (const pid of pins) attempt(() => process.kill(pid, "SIGKILL"), false);
+    await wait(LOOK_MS);
+    pins = pinsOf(operation);
+  }
+}
+
+/** A forced unmount cannot be prevented, and the next mount would hide what was written after it. */
+async function nameStrays(at: string, operation: Operation): Promise<void> {
+  const search = 'mountpoint -q "$0" || find "$0/" -xdev ! -type d -cnewer "$1" -print -quit';
+  const { status, output } = await operation.run(["sh", "-c", search, at, noteOf(operation)]);
+  if (status === 0 && output.trim() !== "")
+    operation.warn(
+      `${at} was unmounted while the group ran, and files such as ${plain(output.trim())} were then written to this ` +
+        "machine's own disk. The next mount hides them; copy them to the holder",
+    );
+}
+
+export const withPin = (at: string, agent: ResourceAgent): ResourceAgent => ({
+  ...agent,
+  async start(operation) {
+    await agent.start(operation);
+    if (pinsOf(operation).length === 0) await operation.launch(["perl", "-e", PIN, at]);
+  },
+  async stop(operation) {
+    await unpin(operation);
+    if (hasLostMount(operation)) await nameStrays(at, operation);
+    await agent.stop(operation);
+  },
+});
