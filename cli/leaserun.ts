@@ -290,6 +290,17 @@ export async function supervise(
       codeIfCut = EXIT.refused;
       warn(`${UP_REFUSED}. It was told to stop; "compose down" removes what it has made`);
     },
+    onMounted: (at) => {
+      expectServer();
+      warn(
+        `the job has mounted a disk at ${at}, which is unmounted at its end. A lease cannot prove that of a machine ` +
+          "that hangs, so give a disk that other machines reach to a group with a `filesystem` member",
+      );
+    },
+    onBusy: (places) => {
+      stopForwarding();
+      say("waiting", `the job's mount at ${places} is busy; ${name} is not released until it is unmounted`);
+    },
     onLeftovers: (names) => {
       leftovers = names;
       // A signal ends a script at once, while its worker still cleans up.

@@ -12,10 +12,11 @@ export const PERL_CALLS = String.raw`
 my ($openings, $alert_until);
 sub watch_for_calls {
   my ($IN_CLOEXEC, $IN_OPEN) = (0x80000, 0x20);
-  return if !-d '/run/systemd/system' || has_own_filter();
+  my @programs = (-d '/run/systemd/system' ? qw(systemctl systemd-run) : (), $> ? () : 'mount');
+  return if !@programs || has_own_filter();
   my $descriptor = syscall(${SYSTEM_CALLS.inotify}, $IN_CLOEXEC);
   $descriptor >= 0 && open($openings, '<&=', $descriptor) or return undef $openings;
-  for my $path (map { ("/usr/bin/$_", "/bin/$_") } qw(systemctl systemd-run)) {
+  for my $path (map { ("/usr/bin/$_", "/bin/$_") } @programs) {
     syscall(${SYSTEM_CALLS.addWatch}, $descriptor, $path, $IN_OPEN);
   }
 }
@@ -52,7 +53,8 @@ sub is_of_task {
 sub look_at_newest {
   my ($last) = get('/proc/loadavg') =~ /(\d+)$/;
   for my $pid ($last - ${NEWEST_PIDS} .. $last) {
-    my ($program) = get("/proc/$pid/comm") =~ /^(systemctl|systemd-run|run0)$/ or next;
-    look_at_caller($pid, $program) if is_descendant($pid) || is_of_task($pid);
+    my ($program) = get("/proc/$pid/comm") =~ /^(systemctl|systemd-run|run0|mount)$/ or next;
+    if ($program eq 'mount') { look_at_mount($pid) if !$> && is_descendant($pid) }
+    elsif (is_descendant($pid) || is_of_task($pid)) { look_at_caller($pid, $program) }
   }
 }`;

@@ -19,6 +19,8 @@
  *                     cancelled UNIT    the guard has cancelled this server's start
  *                     unguarded PROGRAM a client waits for work that the guard cannot end
  *                     refused           the guard has told a `compose up` to stop
+ *                     mounted PATH      the job has mounted a disk, so the guard kills earlier
+ *                     busy PATH...      the job is dead, and these mounts of it cannot be unmounted yet
  *                     exited NAME...    the command has exited, and these processes run on
  *                     survivors PID...  processes or units that SIGKILL has not ended; none for a container
  *                     ended CODE LATE   nothing is left; LATE is 1 after a kill at the deadline
@@ -65,6 +67,8 @@ export interface JobRequest {
   onRestarted?(id: string): void;
   onUnguarded?(program: string): void;
   onRefused?(): void;
+  onMounted?(at: string): void;
+  onBusy?(places: string): void;
 }
 
 export interface JobEnd {
@@ -187,6 +191,8 @@ async function attend(
     onRestarted,
     onUnguarded,
     onRefused,
+    onMounted,
+    onBusy,
   }: JobRequest,
   killed: AbortSignal,
   onStarted: (send: (signal: NodeJS.Signals, isForced: boolean) => void) => void,
@@ -236,6 +242,8 @@ async function attend(
     if (type === "restarted") onRestarted?.(rest[0]!);
     if (type === "unguarded") onUnguarded?.(rest[0]!);
     if (type === "refused") onRefused?.();
+    if (type === "mounted") onMounted?.(rest.join(" "));
+    if (type === "busy") onBusy?.(rest.join(" "));
     if (type === "exited") onLeftovers(rest);
     if (type === "survivors") onSurvivors(rest.join(", "));
     if (type === "started") {

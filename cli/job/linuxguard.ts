@@ -12,6 +12,7 @@ import { PERL_BARRIER } from "./barrier.ts";
 import { PERL_CALLS } from "./calls.ts";
 import { PERL_CLIENTS } from "./clients.ts";
 import { PERL_CONTAINER } from "./container.ts";
+import { PERL_MOUNTS } from "./mounts.ts";
 import { PERL_SCOUT } from "./scout.ts";
 import { PERL_UNITS } from "./units.ts";
 
@@ -32,6 +33,7 @@ ${PERL_UNITS}
 ${PERL_BARRIER}
 ${PERL_SCOUT}
 ${PERL_CLIENTS}
+${PERL_MOUNTS}
 ${PERL_CALLS}
 sub now { return clock() * 10 }
 sub adopt_orphans { return syscall($prctl, $PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) == 0 }
@@ -46,7 +48,10 @@ sub leave_streams {
   open(STDIN, '<', '/dev/null') or close(STDIN);
   open($_, '>', '/dev/null') or close($_) for *STDOUT, *STDERR;
 }
-sub report { syswrite($orders, "@_\n") }
+# A leasehold that is stopped reads nothing, and the deadline does not wait for it.
+my ($MSG_DONTWAIT, $EAGAIN, @unsent) = (0x40, 11);
+sub send_reports { shift(@unsent) while @unsent && (send($orders, $unsent[0], $MSG_DONTWAIT) || $! != $EAGAIN) }
+sub report { push(@unsent, "@_\n"); send_reports() }
 
 my $guard;
 sub children_of { return split(' ', get("/proc/$_[0]/task/$_[0]/children")) }
@@ -174,6 +179,7 @@ sub end_job {
     report('survivors', @units) if ++$tries == 3;
     sleep(1) if $tries > 1;
   }
+  unmount_all();
   lift_barriers();
   end_restarted_podmans();
   secure_podmans();
@@ -222,8 +228,9 @@ if ($guard) {
 close($signals);
 adopt_orphans();
 my ($input, $deadline, $is_asking, $ask_at, $is_ordered, $is_closed, $is_throttled, @words) = ('', 0, 0, 0, 0);
-sub kill_at { return $deadline - (has_containers() || has_units() || $is_throttled ? $ENV{EARLIER} : 0) }
+sub kill_at { return $deadline - (has_containers() || has_units() || $is_throttled || $mounts_disk ? $ENV{EARLIER} : 0) }
 sub listen_until {
+  send_reports();
   if (!$is_asking && now() >= $ask_at) { $is_asking = 1; report('now', int(now())) }
   my $wait = (!$is_asking && $ask_at < $_[0] ? $ask_at : $_[0]) - now();
   # Ten times a second at least: this timer stands still while the machine is suspended, the deadline does not.
@@ -294,6 +301,7 @@ sub notice_crowd {
   report('throttled');
 }
 watch_for_calls();
+note_mounts();
 syswrite($opener, '.');
 # The kernel cuts a name at 15 characters.
 sub name_of {
@@ -314,6 +322,7 @@ while (($is_running = reap() || find_orphans() || start_stand_in($orders)) && !$
   if ($is_young || now() >= $look_at) {
     my $began = now();
     notice_crowd();
+    notice_mounts();
     look_at_clients(kill_at());
     look_at_newest() if unconfirmed_runs();
     send_scout($orders) if has_units();

@@ -126,23 +126,29 @@ sub has_begun_since {
   my $began_at = (lstat(runtime_of($manager) . "/units/invocation:$unit"))[9];
   return $began_at >= time() - (monotonic_micros() - $since) / 1e6 - 2;
 }
-# Before the scout has named anything, the files stand in: the unit itself, and any task that has begun since the call.
+# Before the scout has named anything, the files stand in: the units themselves, and any task that has begun since the
+# first of their calls.
 sub suspects_of {
-  my ($manager, $named) = split(' ', $_[0]);
-  my $since = $of_systemd{$_[0]}[2] or return;
-  opendir(my $folder, runtime_of($manager) . '/units') or return;
+  my ($manager, @keys) = @_;
+  my %is_named = map { $_ => 1 } @keys;
+  my ($since) = sort { $a <=> $b } grep { $_ } map { $of_systemd{$_}[2] } grep { /^$manager / } @keys;
+  $since && opendir(my $folder, runtime_of($manager) . '/units') or return;
   my @begun = grep { has_begun_since($since, $manager, $_) } map { /^invocation:(.*\.service)$/ } readdir($folder);
   return map { "$manager $_" } grep {
     # Root opens no file of a user, which may be a pipe or a link to a device.
     my $text = /^(systemd-|dbus|leasehold)/ ? '' : stranger_of($manager) ? 'Type=oneshot' : text_of_unit($manager, $_);
-    $text =~ /^\s*Type\s*=\s*oneshot/m || $_ eq $named && $text =~ /^\s*Exec(StartPre|Condition)\s*=/m;
+    $text =~ /^\s*Type\s*=\s*oneshot/m || $is_named{"$manager $_"} && $text =~ /^\s*Exec(StartPre|Condition)\s*=/m;
   } @begun;
 }
-sub to_pause { return ($of_systemd{$_[0]}[0] ? @_ : (), @{$tasks_of{$_[0]} || [$has_answer ? () : suspects_of(@_)]}) }
+sub to_pause {
+  my @unscouted = $has_answer ? () : grep { !$tasks_of{$_} } keys %of_systemd;
+  return (map({ ($of_systemd{$_}[0] ? $_ : (), @{$tasks_of{$_} || []}) } keys %of_systemd),
+    map { suspects_of($_, @unscouted) } managers_of(@unscouted));
+}
 # systemd waits until a child of its own has run its program. So that child must not be stopped, and no cgroup frozen.
 sub pause_units {
   my @following = grep { has_begun_since($followers{$_}[0], split) } keys %followers;
-  my %is_awaited = map { $_ => 1 } @following, map { to_pause("$_") } keys %of_systemd;
+  my %is_awaited = map { $_ => 1 } @following, to_pause();
   # A server is named with the process of its command.
   my (@cgroups, @commands);
   for my $task (keys %is_awaited) {

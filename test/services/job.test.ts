@@ -143,6 +143,27 @@ for (const [machine, before] of Object.entries(MACHINES)) {
   });
 }
 
+test("G13: a disk that the job has mounted is unmounted, and no other", {
+  skip: !isRoot && "needs root",
+}, async (t) => {
+  const sh = (script: string) => promisify(execFile)("sh", ["-ec", script], { cwd: top });
+  const mounted = () =>
+    ["own", "other"].filter((at) => readFileSync("/proc/mounts", "utf8").includes(`${top}/${at} `));
+  await sh("for each in own other; do mkdir $each; truncate -s 8M $each.img; mkfs.ext4 -q $each.img; done");
+  t.after(() => sh("umount -q own other || true"));
+  for (const end of ["exit", "SIGKILL"] as const) {
+    const { child, said, exit } = lease(`mounts-${end}`, `cd ${top}; mount own.img own/; cd own; read line`);
+    await until("its warning", () => /has mounted a disk at \S+own,/.test(said()));
+    await sh("mount other.img other");
+    if (end === "exit") child.stdin.end("\n");
+    else child.kill(end);
+    await exit;
+    if (end !== "exit") await until("the unmount", () => !mounted().includes("own"));
+    assert.deepEqual(mounted(), ["other"]);
+    await sh("umount other");
+  }
+});
+
 test("a lease is released although the terminal is gone", async () => {
   const job = `trap '' HUP; (setsid ${WORKER} &); until [ -e ${top}/closed ]; do sleep 0.1; done`;
   writeFileSync(`${top}/hangup`, job);

@@ -158,11 +158,18 @@ sub entry_of {
   my ($kind, undef, $since) = @{$of_systemd{$key} || []};
   return [${DOOMED}, '-', $kind == ${DOOMED} && $since || $asked_at];
 }
+# Of these units, those that the call of this one has not named. Each of its own is asked about anyway, and a call may
+# name hundreds.
+sub others_than {
+  my ($manager, $unit, @all) = @_;
+  my $since = $called_since{"$manager $unit"} // -1;
+  return grep { $_ ne $unit && $called_since{"$manager $_"} != $since } @all;
+}
 # A start also waits for the tasks that it has brought up.
 sub tasks_before {
   my ($manager, $unit, $job) = @_;
-  my @starting = grep { $_ ne $unit } ask_systemd($manager, 'list-jobs', '--full') =~ /(\S+\.service) +(?:re)?start /g
-    or return;
+  my $jobs = ask_systemd($manager, 'list-jobs', '--full');
+  my @starting = others_than($manager, $unit, $jobs =~ /(\S+\.service) +(?:re)?start /g) or return;
   my @tasks = needed_by($manager, $unit, grep { is_at_work($_) } states_of($manager, @starting));
   return grep { !is_machines($manager, $_, $job) } @tasks;
 }
@@ -170,7 +177,7 @@ sub tasks_before {
 sub retries_behind {
   my ($manager, $unit, $since) = @_;
   my $starting = ask_systemd($manager, qw(list-units --state=activating --type=service --plain --full));
-  my @others = grep { $_ ne $unit } $starting =~ /^\s*(\S+\.service) /mg or return;
+  my @others = others_than($manager, $unit, $starting =~ /^\s*(\S+\.service) /mg) or return;
   my @retries = grep { is_retry($_) && is_at_work($_) && $_->{StateChangeTimestampMonotonic} > $since }
     states_of($manager, @others) or return;
   @retries = needed_by($manager, $unit, @retries);

@@ -36,13 +36,16 @@ export async function startJob(line: string, settings: readonly string[] = []): 
   await wait(1500);
 }
 
+export const untilGone = () =>
+  until("the end of its unit", async () => !(await has("/run/systemd/transient/waiter.service")));
+
 export async function endJob(signal: string): Promise<void> {
   await machine.run(["systemctl", "kill", "--kill-whom=main", `-s${signal}`, "waiter"]);
   await until(
     "the end of leasehold",
     async () => (await machine.tryRun(["pgrep", "-f", "supervising"])).status !== 0,
   );
-  await until("the end of its unit", async () => !(await has("/run/systemd/transient/waiter.service")));
+  await untilGone();
   // systemd may kill the guard's parent, and the guard then outlives the unit.
   if (signal === "KILL")
     await until(
