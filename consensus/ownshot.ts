@@ -3,7 +3,7 @@
 import type { Bystander } from "../fencing/bystanders.ts";
 import type { LogIndex, Millis, NodeId } from "./core/types.ts";
 import { currentSession } from "./ledger/query.ts";
-import type { ShotCommand } from "./ledger/shots.ts";
+import { isHeld, type ShotCommand } from "./ledger/shots.ts";
 import type { Incarnation, Ledger } from "./ledger/types.ts";
 import { shotAt, type Unapplied } from "./unapplied.ts";
 
@@ -38,6 +38,8 @@ export class OwnShot {
     }
     if (now < this.dueUntil || index > ledger.applied || now - this.proposedAt < PROPOSE_AGAIN_MS)
       return null;
+    const record = ledger.shots.get(this.self);
+    if (record !== undefined && isHeld(ledger, record)) return null;
     this.proposedAt = now;
     return { type: "shot-outlived", node: this.self, index };
   }

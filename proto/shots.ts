@@ -42,6 +42,7 @@ export const shotToWire = (
     bystanders = [],
     exposed = [],
     wasUp,
+    heldBy,
   }: Omit<ShotRecord, "index"> & { readonly index?: number },
 ): leasehold.v1.LedgerShot.$Properties => ({
   node,
@@ -53,6 +54,7 @@ export const shotToWire = (
   bystanders: [...bystanders],
   exposed: daemonsToWire(exposed),
   ...(wasUp && { wasUp }),
+  ...(heldBy && { heldBy }),
 });
 
 export const shotFromWire = (wire: leasehold.v1.LedgerShot): [NodeId, ShotRecord] => [
@@ -68,6 +70,7 @@ export const shotFromWire = (wire: leasehold.v1.LedgerShot): [NodeId, ShotRecord
       exposed: daemonsFromWire(wire.exposed),
     }),
     ...(wire.wasUp && { wasUp: true }),
+    ...(wire.heldBy && { heldBy: nodeOf(wire.heldBy) }),
   },
 ];
 

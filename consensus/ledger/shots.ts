@@ -26,6 +26,8 @@ export interface ShotRecord {
   readonly exposed?: readonly Exposed[];
   /** The node was up at an operator's order to stay off, so its silence since then speaks for its outlets. */
   readonly wasUp?: true;
+  /** That node's kernel still holds a part of an order. Its next record without this ends that. */
+  readonly heldBy?: NodeId;
 }
 
 export type ShotCommand =
@@ -106,6 +108,15 @@ export function isConfirmedOff(ledger: Ledger, node: NodeId): boolean {
   const last = currentSession(ledger, node)?.id ?? ledger.ended.get(node);
   return ledger.stops.some(
     (stop) => stop.node === node && stop.kind === "operator" && stop.incarnation >= (last?.incarnation ?? 0),
+  );
+}
+
+/** Whether the order may still be sent at any time, so that its record must not end. */
+export function isHeld(ledger: Ledger, { heldBy, index }: ShotRecord): boolean {
+  if (heldBy === undefined || nodeSpecOf(ledger, heldBy) === null) return false;
+  return !ledger.stops.some(
+    (stop) =>
+      stop.node === heldBy && stop.index > index && (stop.kind === "fenced" || stop.kind === "operator"),
   );
 }
 
@@ -218,10 +229,21 @@ export function applyShot(ledger: Ledger, at: EntryPosition, command: ShotComman
             before?.bystanders?.includes(name),
         );
       const wasUp = before?.wasUp ?? (command.staysOff && isUp(ledger, node));
+      const isAnothers = before !== undefined && before.heldBy !== by && isHeld(ledger, before);
+      const heldBy = command.heldBy ?? (isAnothers ? before.heldBy : undefined);
       ledger.shots.set(
         node,
         withBystanders(
-          { by, id, lasts, staysOff, index: at.index, exposed, ...(wasUp && { wasUp }) },
+          {
+            by,
+            id,
+            lasts,
+            staysOff,
+            index: at.index,
+            exposed,
+            ...(wasUp && { wasUp }),
+            ...(heldBy && { heldBy }),
+          },
           bystanders,
         ),
       );

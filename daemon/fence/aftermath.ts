@@ -14,7 +14,7 @@ import type { Move } from "../storage/copies.ts";
 import { LANDING_MS, leftOff, RECALL_MS, yetToGoOff } from "./journal.ts";
 import { watchLeftTies } from "./leftties.ts";
 import { isHeard, keepsRunning } from "./outlets.ts";
-import { renewOverdueShots } from "./overdue.ts";
+import { holdOverdueShots } from "./overdue.ts";
 import { watchOwnOutlets } from "./ownoutlets.ts";
 import { shareFindings } from "./peerfindings.ts";
 import { reportSpentShots } from "./spentshots.ts";
@@ -204,9 +204,9 @@ export function watchAftermath(parts: NodeParts, propose: (command: Command) => 
   };
   const askPeers = shareFindings(parts);
   const lookAtOwnOutlets = watchOwnOutlets(parts);
-  const renewShots = renewOverdueShots(parts, propose);
+  const holdShots = holdOverdueShots(parts, propose);
   const tick = (): void => {
-    renewShots();
+    holdShots();
     if (replica.ledger.document?.devices === undefined) return;
     reportSpentShots(parts);
     void askPeers();

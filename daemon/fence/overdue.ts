@@ -5,17 +5,16 @@
  */
 import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Millis, nodeId } from "../../consensus/core/types.ts";
+import { type Millis, type NodeId, nodeId } from "../../consensus/core/types.ts";
 import { nodeSpecOf } from "../../consensus/ledger/query.ts";
-import { SHOTS_FROM } from "../../consensus/ledger/shots.ts";
+import { isHeld, SHOTS_FROM } from "../../consensus/ledger/shots.ts";
 import type { Command } from "../../consensus/ledger/types.ts";
 import { ORDER_CGROUP, type OverdueOrder, orderOfMark } from "../../fencing/devices/agent/parent.ts";
 import { cgroupMount, isPopulated, removeCgroup } from "../../services/agents/cgroup.ts";
 import { attempt } from "../../services/agents/tags.ts";
 import type { NodeParts } from "../parts.ts";
 
-/** Each record lasts that much longer, because the order may be sent just before the next is due. */
-const RENEWALS_PER_REACH = 4;
+const PROPOSE_AGAIN_MS = 500;
 
 const ownCgroup = (): string =>
   join(cgroupMount(), /^0::(.*)/m.exec(readFileSync("/proc/self/cgroup", "utf8"))?.[1] ?? "");
@@ -39,26 +38,41 @@ const describeOverdue = ({ target }: Pick<OverdueOrder, "target">): string =>
   `this machine's kernel still holds a part of an order to switch ${target} off, so ${target} may go off ` +
   `at any time. Until the disk or the device answers again, no shot is fired that would need ${target} for a majority`;
 
-/** Returns the step that renews the records that are due. */
-export function renewOverdueShots(
+/** Returns the step that keeps the ledger's holds in step with the kernel's. */
+export function holdOverdueShots(
   { replica, self, now, log }: Pick<NodeParts, "replica" | "self" | "now" | "log">,
   propose: (command: Command) => void,
   look = overdueOrders(),
 ): () => void {
-  let renewedAt = new Map<string, Millis>();
+  let warned = new Set<string>();
+  const proposedAt = new Map<NodeId, Millis>();
+  const record = (node: NodeId, lasts: Millis, heldBy?: NodeId): void => {
+    if (replica.ledger.level < SHOTS_FROM || nodeSpecOf(replica.ledger, node) === null) return;
+    if (now() < (proposedAt.get(node) ?? Number.NEGATIVE_INFINITY) + PROPOSE_AGAIN_MS) return;
+    proposedAt.set(node, now());
+    const id = replica.shotFacts().newId();
+    propose({
+      type: "shot",
+      node,
+      by: self,
+      id,
+      lasts,
+      staysOff: false,
+      forced: true,
+      ...(heldBy && { heldBy }),
+    });
+  };
   return () => {
-    const [{ ledger }, before] = [replica, renewedAt];
-    renewedAt = new Map();
-    for (const [target, orders] of Map.groupBy(look(), (order) => order.target)) {
-      const [node, last] = [nodeId(target), before.get(target)];
-      const reach = Math.max(...orders.map((order) => order.reach));
-      if (last === undefined) log.warn(describeOverdue({ target }));
-      const isDue =
-        last === undefined || !ledger.shots.has(node) || now() >= last + reach / RENEWALS_PER_REACH;
-      renewedAt.set(target, isDue ? now() : last);
-      if (!isDue || ledger.level < SHOTS_FROM || nodeSpecOf(ledger, node) === null) continue;
-      const [id, lasts] = [replica.shotFacts().newId(), Math.ceil(reach * (1 + 1 / RENEWALS_PER_REACH))];
-      propose({ type: "shot", node, by: self, id, lasts, staysOff: false, forced: true });
+    const [{ ledger }, held] = [replica, Map.groupBy(look(), ({ target }) => nodeId(target))];
+    for (const [node, orders] of held) {
+      if (!warned.has(node)) log.warn(describeOverdue({ target: node }));
+      const shot = ledger.shots.get(node);
+      if (shot === undefined || !isHeld(ledger, shot))
+        record(node, Math.max(...orders.map(({ reach }) => reach)), self);
     }
+    warned = new Set(held.keys());
+    // The order may have been sent just now, so the record lasts once more.
+    for (const [node, { heldBy, lasts }] of ledger.shots)
+      if (heldBy === self && !held.has(node)) record(node, lasts);
   };
 }

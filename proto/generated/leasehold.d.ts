@@ -6230,6 +6230,9 @@ export namespace leasehold {
             /** LedgerShot exposed. */
             exposed: leasehold.v1.LedgerShot.Exposed[];
 
+            /** LedgerShot heldBy. */
+            heldBy: string;
+
             /**
              * Creates a new LedgerShot instance using the specified properties.
              * @param [properties] Properties to set
@@ -6312,6 +6315,9 @@ export namespace leasehold {
 
                 /** LedgerShot exposed */
                 exposed?: leasehold.v1.LedgerShot.Exposed.$Properties[];
+
+                /** LedgerShot heldBy */
+                heldBy?: string;
 
                 /** Unknown fields preserved while decoding when enabled */
                 $unknowns?: Uint8Array[];

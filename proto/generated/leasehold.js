@@ -18364,6 +18364,7 @@ export const leasehold = $root.leasehold = (() => {
              * @property {Array.<string>} [bystanders] LedgerShot bystanders
              * @property {boolean} [wasUp] LedgerShot wasUp
              * @property {Array.<leasehold.v1.LedgerShot.Exposed.$Properties>} [exposed] LedgerShot exposed
+             * @property {string} [heldBy] LedgerShot heldBy
              * @property {Array.<Uint8Array>} [$unknowns] Unknown fields preserved while decoding when enabled
              */
 
@@ -18478,6 +18479,14 @@ export const leasehold = $root.leasehold = (() => {
             LedgerShot.prototype.exposed = $util.emptyArray;
 
             /**
+             * LedgerShot heldBy.
+             * @member {string} heldBy
+             * @memberof leasehold.v1.LedgerShot
+             * @instance
+             */
+            LedgerShot.prototype.heldBy = "";
+
+            /**
              * Creates a new LedgerShot instance using the specified properties.
              * @function create
              * @memberof leasehold.v1.LedgerShot
@@ -18531,6 +18540,8 @@ export const leasehold = $root.leasehold = (() => {
                 if (message.exposed != null && message.exposed.length)
                     for (let i = 0; i < message.exposed.length; ++i)
                         $root.leasehold.v1.LedgerShot.Exposed.encode(message.exposed[i], writer.uint32(/* id 10, wireType 2 =*/82).fork(), _depth + 1).ldelim();
+                if (message.heldBy != null && $Object.hasOwnProperty.call(message, "heldBy") && message.heldBy !== "")
+                    writer.uint32(/* id 11, wireType 2 =*/90).string(message.heldBy);
                 if (message.$unknowns != null && $Object.hasOwnProperty.call(message, "$unknowns"))
                     for (let i = 0; i < message.$unknowns.length; ++i)
                         writer.raw(message.$unknowns[i]);
@@ -18663,6 +18674,15 @@ export const leasehold = $root.leasehold = (() => {
                             message.exposed.push($root.leasehold.v1.LedgerShot.Exposed.decode(reader, reader.size(), $undefined, _depth + 1));
                             continue;
                         }
+                    case 11: {
+                            if (wireType !== 2)
+                                break;
+                            if ((value = reader.stringVerify()).length)
+                                message.heldBy = value;
+                            else
+                                delete message.heldBy;
+                            continue;
+                        }
                     }
                     reader.skipType(wireType, _depth, tag);
                     if (!reader.discardUnknown) {
@@ -18746,6 +18766,9 @@ export const leasehold = $root.leasehold = (() => {
                         message.exposed[i] = $root.leasehold.v1.LedgerShot.Exposed.fromObject(object.exposed[i], _depth + 1);
                     }
                 }
+                if (object.heldBy != null)
+                    if (typeof object.heldBy !== "string" || object.heldBy.length)
+                        message.heldBy = $String(object.heldBy);
                 return message;
             };
 
@@ -18783,6 +18806,7 @@ export const leasehold = $root.leasehold = (() => {
                         object.index = options.longs === $String ? "0" : typeof $BigInt !== "undefined" && options.longs === $BigInt ? $BigInt("0") : 0;
                     object.forced = false;
                     object.wasUp = false;
+                    object.heldBy = "";
                 }
                 if (message.node != null && $Object.hasOwnProperty.call(message, "node"))
                     object.node = message.node;
@@ -18815,6 +18839,8 @@ export const leasehold = $root.leasehold = (() => {
                     for (let j = 0; j < message.exposed.length; ++j)
                         object.exposed[j] = $root.leasehold.v1.LedgerShot.Exposed.toObject(message.exposed[j], options, _depth + 1);
                 }
+                if (message.heldBy != null && $Object.hasOwnProperty.call(message, "heldBy"))
+                    object.heldBy = message.heldBy;
                 return object;
             };
 

@@ -12,6 +12,8 @@ import { proofsOf, recordOf, WHOLE_DEVICE } from "../../consensus/ledger/outlets
 import type { EntryPosition } from "../../consensus/ledger/refuse.ts";
 import { applyShot, reachOf, shotsInTheWay } from "../../consensus/ledger/shots.ts";
 import type { Command, Ledger, StopRecord } from "../../consensus/ledger/types.ts";
+import { OwnShot } from "../../consensus/ownshot.ts";
+import { newUnapplied } from "../../consensus/unapplied.ts";
 import {
   finishEarlierShots,
   hasReturned,
@@ -22,7 +24,7 @@ import {
   watchAftermath,
 } from "../../daemon/fence/aftermath.ts";
 import { readJournal, unjudgedTargets } from "../../daemon/fence/journal.ts";
-import { renewOverdueShots } from "../../daemon/fence/overdue.ts";
+import { holdOverdueShots } from "../../daemon/fence/overdue.ts";
 import { checkOwnOutlets, type Readings } from "../../daemon/fence/ownoutlets.ts";
 import { restoreSupplies } from "../../daemon/fence/supplies.ts";
 import { endPassesAfterFall, noteFatalShots, outliveEarlierOrders } from "../../daemon/fence/unfinished.ts";
@@ -545,26 +547,33 @@ test("F8: a shot stays on record for as long as the kernel holds its order", asy
   const parts = boot();
   Object.assign(parts, { now: () => now });
   Object.assign(parts.replica, { shotFacts: () => ({ newId: () => `${++ids}` }) });
-  let recordEnds = 0;
   const record = (command: Command): void => {
     assert.ok(command.type === "shot");
-    applyShot(ledger, { index: logIndex(ids) } as EntryPosition, command);
-    recordEnds = now + command.lasts;
+    ledger.applied = logIndex(ledger.applied + 1);
+    applyShot(ledger, { index: ledger.applied } as EntryPosition, command);
   };
-  const renew = renewOverdueShots(parts, record, () => marks);
-  renew();
+  const hold = holdOverdueShots(parts, record, () => marks);
+  const target = new OwnShot(alpha);
+  /** Whether the target would end its record, if it had it for an hour. */
+  const ends = (): boolean =>
+    [0, 3_600_000].some((passed) => {
+      now += passed;
+      return target.consider(ledger, newUnapplied(), 0, now) !== null;
+    });
+  hold();
   assert.equal(ledger.shots.size, 0);
-  const reach = reachOf(ledger, alpha);
-  marks = [{ target: alpha, reach }];
+  marks = [{ target: alpha, reach: reachOf(ledger, alpha) }];
   // An operator has taken the broken device out of the document.
   ledger.document = document();
-  for (; now < 20_000; now += 100) {
-    renew();
-    assert.ok(recordEnds >= now + reach, `the order could land unrecorded at ${now}`);
-    assert.deepEqual(shotsInTheWay(ledger, beta, gamma), [alpha]);
-  }
-  const lastEnd = recordEnds;
-  [now, marks] = [now + 1000, []];
-  renew();
-  assert.equal(recordEnds, lastEnd);
+  hold();
+  record({ type: "shot", node: alpha, by: gamma, id: "other", lasts: 1, staysOff: false, forced: true });
+  assert.equal(ends(), false, "also while the daemon that has fired is away");
+  assert.deepEqual(shotsInTheWay(ledger, beta, gamma), [alpha]);
+  ledger.stops.push({ node: beta, kind: "fenced", index: ledger.applied + 1 } as StopRecord);
+  assert.equal(ends(), true, "its machine is off");
+  ledger.stops.pop();
+  marks = [];
+  hold();
+  assert.equal(target.consider(ledger, newUnapplied(), 0, now), null, "it may have been sent just now");
+  assert.equal(ends(), true);
 });

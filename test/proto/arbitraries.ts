@@ -122,6 +122,7 @@ export const commands: {
       id: text,
       lasts: fc.nat(),
       staysOff: fc.boolean(),
+      heldBy: anyNode,
       forced: fc.constant(true as const),
       heard: fc.array(record({ node: anyNode, incarnation: integer.map(incarnation) }), { minLength: 1 }),
     },
