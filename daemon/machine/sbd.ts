@@ -14,6 +14,7 @@ import { whyKernelIsShared } from "../selffence/ownkernel.ts";
 import { markAtStop, markedIn, markOf, withoutPlaceIn } from "./sbdmark.ts";
 
 const ASK_MS = 5000;
+const ALL_SLOTS_MS = 120_000;
 /** Not in the runtime folder, because sbd outlasts that. */
 const FIRST_HEADER = "/run/leasehold-sbd";
 const SYSTEM_PATH = "/usr/local/sbin:/usr/sbin:/sbin:/usr/local/bin:/usr/bin";
@@ -141,6 +142,7 @@ export function thisSbd(runtime: string): Sbd {
   let slotsOfSbd: readonly string[] = [];
   /** The run, disks and slots for which the stop's mark is set up, and for which no earlier mark is left. */
   let [marksFor, clearedFor] = ["", ""];
+  let askOfMarks = patientAsker();
   const slotOf = slotReader();
   const unit = async (): Promise<string | undefined> =>
     hasSystemd()
@@ -154,9 +156,11 @@ export function thisSbd(runtime: string): Sbd {
     } catch (error) {
       return `the stop of sbd would go unnoticed by the other nodes: ${messageOf(error)}`;
     }
+    // An answer from an earlier run may lack that run's mark.
+    if (marksFor !== key) askOfMarks = patientAsker();
     marksFor = key;
     if (clearedFor === key) return null;
-    const isClear = await Promise.all(disksOfSbd.map((disk) => clearMarks(disk, slotsOfSbd)));
+    const isClear = await Promise.all(disksOfSbd.map((disk) => clearMarks(disk, slotsOfSbd, askOfMarks)));
     if (isClear.every(Boolean)) clearedFor = key;
     return null;
   }
@@ -221,15 +225,13 @@ export async function startStepsOf(unit: string): Promise<string[]> {
 }
 
 /** sbd takes the slot of the host name, and makes a new one in silence. A reader's title has only its number. */
-export function slotReader(
-  list = (disk: string) => askSbd(disk, "list"),
-): (pid: string) => Promise<string | undefined> {
+export function slotReader(ask = patientAsker()): (pid: string) => Promise<string | undefined> {
   const byTitle = new Map<string, string>();
   return async (pid) => {
     const [title = "", disk = "", slot] =
       /watcher: (.+) - slot: (\d+) [^\0]*/.exec(await procFile(pid, "cmdline")) ?? [];
     if (slot === undefined || byTitle.has(title)) return byTitle.get(title);
-    const [, name] = new RegExp(`^${slot}\\t(\\S+)`, "m").exec(await list(disk).catch(() => "")) ?? [];
+    const [, name] = new RegExp(`^${slot}\\t(\\S+)`, "m").exec(await ask(disk, "list")) ?? [];
     if (name !== undefined) byTitle.set(title, name.toLowerCase());
     return byTitle.get(title);
   };
@@ -249,14 +251,28 @@ export async function clearMarks(disk: string, slots: readonly string[], ask = a
 }
 
 /** The system's sbd, because any process can take that name. One that waits for a disk may outlast its kill. */
+const runSbd = (words: readonly string[], timeout: number): Promise<string> =>
+  promisify(execFile)("sbd", words, { timeout, env: { PATH: SYSTEM_PATH } }).then(({ stdout }) => stdout);
+
 const askSbd = (disk: string, ...command: readonly string[]): Promise<string> =>
-  Promise.race([
-    promisify(execFile)("sbd", ["-d", disk, ...command], {
-      timeout: ASK_MS,
-      env: { PATH: SYSTEM_PATH },
-    }).then(({ stdout }) => stdout),
-    sleep(ASK_MS, "", { ref: false }),
-  ]);
+  Promise.race([runSbd(["-d", disk, ...command], ASK_MS), sleep(ASK_MS, "", { ref: false })]);
+
+/** For commands that read all 255 slots, one by one. On a slow disk, a later look gets the answer. */
+export function patientAsker(run = runSbd, patience = ASK_MS): typeof askSbd {
+  const running = new Map<string, Promise<string>>();
+  return async (disk, ...command) => {
+    const words = ["-d", disk, ...command];
+    const key = words.join(" ");
+    if (!running.has(key))
+      running.set(
+        key,
+        run(words, ALL_SLOTS_MS).catch(() => ""),
+      );
+    const answer = await Promise.race([running.get(key), sleep(patience, undefined, { ref: false })]);
+    if (answer !== undefined) running.delete(key);
+    return answer ?? "";
+  };
+}
 
 const procFile = (pid: string | undefined, name: string): Promise<string> =>
   readFile(`/proc/${pid}/${name}`, "utf8").catch(() => "");

@@ -6,6 +6,7 @@ import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { test } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
 import {
   clearMarks,
   firstHeaderOf,
@@ -13,6 +14,7 @@ import {
   isSbd,
   lacksDisk,
   optionFault,
+  patientAsker,
   readsSlots,
   slotReader,
 } from "../../daemon/machine/sbd.ts";
@@ -73,6 +75,18 @@ test("R8: a node knows by name which slot its sbd reads", async (t) => {
   const slotOf = slotReader(async () => "0\talpha\tclear\t\n1\talpha.example.org\tclear\t\n");
   await until("its slot", LONG_MS, 5, async () => (await slotOf(`${reader.pid}`)) ?? null);
   assert.equal(await slotOf(`${reader.pid}`), "alpha.example.org");
+});
+
+test("a list that a slow disk delays serves the next look", async () => {
+  const { promise, resolve } = Promise.withResolvers<string>();
+  let runs = 0;
+  const ask = patientAsker(() => (++runs === 1 ? promise : Promise.resolve("anew")), 1);
+  const [first] = await Promise.all([ask("/dev/a", "list"), sleep(20)]);
+  resolve("0\talpha");
+  assert.deepEqual(
+    [first, await ask("/dev/a", "list"), await ask("/dev/a", "list")],
+    ["", "0\talpha", "anew"],
+  );
 });
 
 test("R8: settle must cover the times with which sbd began, also for the next daemon", async (t) => {

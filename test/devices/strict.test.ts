@@ -485,6 +485,36 @@ test("R8: fence_wti: a plug gives a proof, and a group of plugs does not", async
   assert.equal(await answerOf(device, "1"), "off");
 });
 
+test("R8: fence_aws: only a stopped instance is off, whatever the agent's version makes of it", async () => {
+  const state = fileWith("");
+  // The agent's frame around a stand-in for boto3, which opens no connection.
+  const agent = fileWith(`#!/usr/bin/python3
+import atexit, sys, types
+sys.path.append("/usr/share/fence")
+from fencing import *
+def instances(**_):
+    return [types.SimpleNamespace(state={"Name": name}) for name in open("${state}").read().split()]
+def get_power_status(conn, options):
+    return "off"
+def main():
+    atexit.register(atexit_handler)
+    names = ["port", "no_password", "no_login"]
+    options = check_input(names, process_input(names))
+    show_docs(options, {"shortdesc": "Fence agent for AWS (Amazon Web Services)", "longdesc": "", "vendorurl": ""})
+    conn = types.SimpleNamespace(instances=types.SimpleNamespace(filter=instances))
+    sys.exit(fence_action(conn, options, None, get_power_status))
+if __name__ == "__main__":
+    main()
+`);
+  const read = (name: string) => {
+    writeFileSync(state, name);
+    return answerOf(deviceWith(`type: agent, agent: ${agent}`), "i-1");
+  };
+  assert.deepEqual([await read("running"), await read("stopped")], ["on", "off"]);
+  assert.match(await read("stopping"), /exited with 1/);
+  assert.match(await read(""), /no such instance/);
+});
+
 test("R8: fence_sbd: settle must cover the disks' msgwait, and most disks must have the message", async (t) => {
   // The agent only looks at the type of these files. The stand-in for sbd reads the file beside each.
   const byId = `/dev/disk/by-id/virtio-${basename(folder)}`;

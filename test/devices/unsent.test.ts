@@ -139,14 +139,17 @@ test("a device with one session sees an order's connection end before its next o
     my ($last, $overlaps) = (undef, 0);
     for (1 .. 20) {
       my $next = $server->accept;
+      recv($last, my $bye, 9, MSG_DONTWAIT) if $last;
       $overlaps++ if $last && !defined(recv($last, my $byte, 1, MSG_DONTWAIT));
       syswrite($last = $next, "ready\n");
+      # As in a dialogue, the last line is acknowledged late.
+      setsockopt($last, 6, my $TCP_QUICKACK = 12, 0);
     }
     print "overlaps: $overlaps"`;
   const server = spawn("perl", ["-e", script]);
   const [port] = await once(server.stdout, "data");
   const said = text(server.stdout);
-  const order = `bash -c 'for i in {1..20}; do read </dev/tcp/127.0.0.1/${port}; done'`;
+  const order = `bash -c 'for i in {1..20}; do { read; ((i % 2)) || echo bye >&0; } <>/dev/tcp/127.0.0.1/${port}; done'`;
   assert.ok(await deviceWith(`type: agent, agent: ${agentWith(order)}`).command("1", "off", 10 * TIMEOUT_MS));
   assert.equal(await said, "overlaps: 0");
 });

@@ -4,6 +4,7 @@
 export type Amendment =
   | "alom"
   | "apc"
+  | "aws"
   | "cdu"
   | "drac"
   | "ipmi"
@@ -41,7 +42,7 @@ const refused = (why: string, instead?: string): Finding => ({
 const amended = (amendment: Amendment): Finding => ({ type: "conditional", amendment });
 
 const ROWS: readonly (readonly [agents: string, finding: Finding])[] = [
-  ["aliyun aws azure_arm bladecenter docker drac5 eps hds_cb hpblade", { type: "true" }],
+  ["aliyun azure_arm bladecenter docker drac5 eps hds_cb hpblade", { type: "true" }],
   ["ibm_powervs ibm_vpc ilo ilo2 ilo_moonshot ironic ldom netio openstack powerman", { type: "true" }],
   ["raritan rsa rsb xenapi", { type: "true" }],
   ["amt_ws eaton_ssh epsr2 hetzner_cloud shelly_gen2", { type: "true" }],
@@ -49,6 +50,7 @@ const ROWS: readonly (readonly [agents: string, finding: Finding])[] = [
 
   ["alom", amended("alom")],
   ["apc", amended("apc")],
+  ["aws", amended("aws")],
   ["cdu", amended("cdu")],
   ["eaton_snmp lindypdu", amended("snmp_names")],
   ["drac", amended("drac")],
@@ -117,6 +119,7 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
   amt: "for AMT",
   apc: "for APC over telnet/ssh",
   apc_snmp: "for APC, Tripplite PDU over SNMP",
+  aws: "for AWS (Amazon Web Services)",
   brocade: "for HP Brocade over telnet/ssh",
   cdu: "for a Sentry Switch CDU over telnet",
   cisco_mds: "for Cisco MDS",

@@ -82,7 +82,8 @@ sub follow_connections {
   resets_at_close($_, 1) for values %kept;
   for my $socket (grep { !$is_open{$_} } keys %kept) {
     ioctl($kept{$socket}, $SIOCOUTQ, my $unsent = pack('i', 0));
-    resets_at_close(delete($kept{$socket}), 0) if unpack('i', $unsent) == 0;
+    # A device with one session must not wait for its own acknowledgement to see the end.
+    if (unpack('i', $unsent) > 0) { shutdown($kept{$socket}, 1) } else { resets_at_close(delete($kept{$socket}), 0) }
   }
 }
 # The filter follows each descendant, also through su and into another network. Returns its listener, or -1.

@@ -349,6 +349,23 @@ def sbd(agent):
     agent.get_power_status, agent.parse_sbd_devices = status, usable
 
 
+def aws(agent):
+    """After 4.17 the agent reads an instance as off that is still stopping, or that it does not find."""
+
+    def status(conn, options):
+        if options.get("--identity-method", "instance-id") != "instance-id" or "--tag" in options:
+            refuse("a tag, a card or a volume can leave an instance that runs; write the instance's id as the outlet")
+        try:
+            found = list(conn.instances.filter(Filters=[{"Name": "instance-id", "Values": [options["--plug"]]}]))
+        except Exception as error:
+            refuse("EC2 does not answer; check the region and the keys: %.160s" % error)
+        if not found:
+            refuse("EC2 has no such instance; check the outlet and the region")
+        return {"running": "on", "stopped": "off"}.get(found[0].state["Name"], "unknown")
+
+    agent.get_power_status = status
+
+
 def vmware(agent):
     """As "on", a suspended machine gets the order that discards its memory."""
     if "SUSPENDED" not in agent.state:
