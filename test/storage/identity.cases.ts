@@ -81,6 +81,25 @@ test("X10: a new disk needs a WWID, or a file system that notes its mounts", { s
   assert.deepEqual(await problemsOf(virtual), []);
 });
 
+test("a mount that fails names the cause, and not the superblock", async () => {
+  const refuses = async (device: string, parameters: Record<string, string>, why: RegExp) => {
+    const member = resource("odd.data", "filesystem", device, { at: `${folder}/odd`, ...parameters });
+    await assert.rejects(start(member), why);
+    await stop(member);
+  };
+  const device = await newDisk("odd");
+  await refuses(device, { type: "btrfs" }, /has ext4, and the member says btrfs/);
+  await refuses(device, { options: "inode64" }, /has ext4, and Linux refuses .* options/);
+  await sh(`truncate -s 8M bare.img whole.img; ${writeTable("whole.img", 4)}`);
+  await refuses(await attach("bare.img"), {}, /has no file system/);
+  await refuses(await attach("whole.img"), {}, /has a partition table/);
+  const formats = { "mkfs.ext4 -qF": false, "mkfs.btrfs -qf": noBtrfs, "mkfs.xfs -qKf": noXfs };
+  for (const [format] of Object.entries(formats).filter(([, isMissing]) => !isMissing)) {
+    await sh(`rm -f short.img; truncate -s 400M short.img; ${format} short.img; truncate -s 300M short.img`);
+    await refuses(await attach("short.img"), {}, /has 400 MiB, and the disk 300 MiB here/);
+  }
+});
+
 test("X10: a start names the mounted copy that keeps XFS from its disk", { skip: noXfs }, async (t) => {
   await sh("truncate -s 300M twin.img; mkfs.xfs -qK twin.img; cp twin.img twin2.img; mkdir backup");
   const member = memberOn("twin.data", await attach("twin.img"));

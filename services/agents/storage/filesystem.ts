@@ -1,6 +1,7 @@
 /** Mounts, watches and unmounts one file system. */
 
 import { setTimeout as wait } from "node:timers/promises";
+import { messageOf } from "../../../errors.ts";
 import { isBind, mountedNameOf } from "../../disknames.ts";
 import type { Resource } from "../../port.ts";
 import { PHRASES, ResourceError } from "../../resources.ts";
@@ -24,11 +25,12 @@ import {
 } from "./formerdisks.ts";
 import { requireClearedDisk } from "./identity.ts";
 import { awaitMountsAbove, whyMountIsMissed } from "./latemounts.ts";
+import { whyUnmountable } from "./mountfailure.ts";
 import { isWithin, listMounts, type Mount, mountsToward, withMountsOn } from "./mounts.ts";
 import { otherGroupsOn, spareOriginals } from "./othermounts.ts";
 import { forgetMount, notedMount, noteMount, ownMount, type Place, showsWhatIsAsked } from "./ownmount.ts";
 import { withPin } from "./pin.ts";
-import { learnLayout, requireRecoverable, requireUnusedByGroup, thaw, twinOf } from "./preparations.ts";
+import { learnLayout, requireRecoverable, requireUnusedByGroup, thaw } from "./preparations.ts";
 import { whyReplaced, whyStaleBind } from "./replaced.ts";
 import { withShutdownOrder } from "./shutdownorder.ts";
 import { nameUsers, type User, usersOf } from "./users.ts";
@@ -153,8 +155,8 @@ async function start(resource: Resource, operation: StartOperation): Promise<voi
       "mount",
       operation.launch(["sh", "-c", MOUNT, "mount", disk?.path ?? "", at, bound, ...args]),
     ).catch(async (error: unknown) => {
-      const twin = await twinOf(place, operation).catch(() => "");
-      throw twin === "" ? error : new Error(twin, { cause: error });
+      const why = await whyUnmountable(resource, place, messageOf(error), operation).catch(() => null);
+      throw why === null ? error : new Error(why, { cause: error });
     });
   }
   const mount = await ownMount(resource, place, operation, state === "stopped");

@@ -5,10 +5,10 @@ import type { Resource, ResourceSpec } from "../../port.ts";
 import { groupOf } from "../files.ts";
 import type { Operation, StartOperation } from "../resources/agent.ts";
 import { ResourceRecords } from "../resources/records.ts";
-import { knownDisk, realPathBy, type Source } from "./disks.ts";
-import { identityOf, requireClearedDisk } from "./identity.ts";
+import { realPathBy, type Source } from "./disks.ts";
+import { requireClearedDisk } from "./identity.ts";
 import { textOf } from "./kernelfiles.ts";
-import { isWithin, listMounts } from "./mounts.ts";
+import { isWithin } from "./mounts.ts";
 import { isBtrfs } from "./parts.ts";
 import { nameUsers, usersOf } from "./users.ts";
 
@@ -49,9 +49,11 @@ print join(",", $features & 4 ? () : "bare", $state & 1 ? () : "unclean",
   $flags & 0x100 ? "nobarrier" : (), $options)
   if $magic == 0xEF53`;
 
-/** Each refusal ends with the same two lines, which would hide its cause. */
+/** A refusal ends with general advice, which would hide its cause. */
 const CHECK = `said=$(e2fsck -p "$0" 2>&1); status=$?
-printf '%s\\n' "$said" | sed '/UNEXPECTED INCONSISTENCY/,$d' | grep .; exit $status`;
+printf '%s\\n' "$said"; [ $status -le 1 ] && exit $status
+printf '%s\\n' "$said" | sed '/UNEXPECTED INCONSISTENCY/,$d' | grep -Ev '^$|: *$|check forced|WARNING|[A-Z]{5}\\.$' |
+  head -n 2 | tr '\\n' ' '; echo; exit $status`;
 
 /** Linux mounts what no journal has repaired, and each write then damages it further (X6). */
 export async function requireRecoverable(
@@ -89,21 +91,6 @@ export async function requireRecoverable(
       `${name} was used without a journal and not unmounted, and e2fsck -p ${summary}; ` +
         "stop the group, and run e2fsck -f",
     );
-}
-
-/** XFS refuses a second mount of one UUID, and `mount` then blames the superblock. Returns the remedy, or "". */
-export async function twinOf(source: Source, { run }: Operation): Promise<string> {
-  const others = listMounts().filter(({ type, options }) => type === "xfs" && !options.includes("nouuid"));
-  const own = others.length === 0 ? undefined : (await identityOf(source, run))?.fileSystem;
-  for (const mount of own?.startsWith("xfs ") ? others : []) {
-    const other = await identityOf({ disk: knownDisk(mount.source), image: null }, run, { isMounted: true });
-    if (other?.fileSystem === own)
-      return (
-        `XFS mounts each UUID once, and ${mount.source} at ${mount.at} has the same. ` +
-        "If that is a copy, mount it with -o nouuid, or give it another by xfs_admin -U generate"
-      );
-  }
-  return "";
 }
 
 /** A frozen file system keeps its disk after the unmount, and has no path left to thaw it by (X6). */
