@@ -245,7 +245,12 @@ export class ResourceProbes {
     for (const watched of this.#groups.values()) {
       const id = ownRound(watched.group) ?? openRound(ledger, watched.group)?.id ?? watched.asked;
       const version = isNewEntry ? this.#deps.disks?.versionOf(watched) : watched.version;
-      if (id === watched.asked && version === watched.version) continue;
+      const wasOwn = watched.isOwnRound;
+      watched.isOwnRound =
+        openRound(ledger, watched.group) !== undefined &&
+        ledger.leases.get(watched.group)?.holder?.node === this.#deps.self;
+      const hasObjected = wasOwn && !watched.isOwnRound && watched.findings?.[0]?.cause === "not-clear";
+      if (id === watched.asked && version === watched.version && !hasObjected) continue;
       watched.asked = id;
       watched.version = version;
       if (watched.timer !== undefined) void this.#probe(watched);
@@ -311,7 +316,10 @@ export class ResourceProbes {
       );
       if (found === null) continue;
       const { name } = spec;
-      if (found.type === "unfit") unfit.push({ group, text: `${name}: ${found.why}` });
+      // The start would fail, and so would the stop after it. So a node that has the grant already objects.
+      if (found.type === "unfit" && spec.standsAlone && watched.isOwnRound)
+        unclear.push({ group, text: `${name}: ${found.why}`, cause: "not-clear" });
+      else if (found.type === "unfit") unfit.push({ group, text: `${name}: ${found.why}` });
       else if (found.type === "unclear") {
         const remedy = `; mend that, or ${remedyFor(spec, found)}`;
         const text = found.isDoubt
@@ -432,6 +440,7 @@ interface Watched extends GroupResources {
   /** The ids of the newest round, and of the one that `findings` answer. */
   asked: string | undefined;
   answered: string | undefined;
+  isOwnRound?: boolean;
   /** Set between two probes. */
   timer?: NodeJS.Timeout | undefined;
   /** The index of the newest Release that has caused a probe. */

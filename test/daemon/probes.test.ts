@@ -178,6 +178,31 @@ test("X9: a probe that began before a round does not answer it", async (t) => {
   }
 });
 
+test("a node whose engine is down objects in its own round, and is only unfit afterwards", async (t) => {
+  const probes = await started(t, runtimeFolder(t), {
+    hasPredecessor: false,
+    takenFrom: () => [],
+    probe: async () => ({ type: "unfit", why: "its engine does not answer" }),
+  });
+  const document = documentOf(yamlWith('{ocf: "heartbeat:docker"}'));
+  probes.follow(document);
+  const holder = { node: document.nodes[0]!.name, incarnation: 1, number: 1 } as SessionId;
+  const group = groupName(document.groups[0]!.name);
+  const sessions = new Map([[sessionKey(holder), { ready: { asked: [{ group, id: "1" }] } }]]);
+  for (const [state, cause] of [
+    ["held", "not-clear"],
+    ["vacant", undefined],
+  ]) {
+    await settle();
+    probes.followRounds({ leases: new Map([[group, { state, holder }]]), sessions } as unknown as Ledger);
+    await settle();
+    assert.deepEqual(
+      probes.findings.map((each) => each.cause),
+      [cause],
+    );
+  }
+});
+
 test("X9: a first probe that fails is reported, until it succeeds or an operator overrules it", async (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const folder = runtimeFolder(t);
