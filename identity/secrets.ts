@@ -83,7 +83,9 @@ export function loadSecretFile(path: string): string {
     const folders = [process.env.CREDENTIALS_DIRECTORY || [], "/run/credentials"].flat();
     const isCredential =
       mode === 0o440 && found.gid === 0 && folders.some((folder) => resolve(path).startsWith(`${folder}/`));
-    if ((mode & OTHERS) !== 0 && !isCredential) {
+    // Root has handed it to this user's group, as Kubernetes does with a Secret.
+    const isHandedOver = found.uid === 0 && (mode & OTHERS) === 0o040 && (process.geteuid?.() ?? 0) !== 0;
+    if ((mode & OTHERS) !== 0 && !isCredential && !isHandedOver) {
       throw new LeaseholdError(
         "secret-not-private",
         `${path} has mode ${octal(mode)}: other users can access it; expected 0600. ` +

@@ -196,6 +196,20 @@ test("no file has a private key while openssl runs, so a kill leaves none behind
   assert.equal(readFileSync(join(folder, "found"), "utf8"), "");
 });
 
+test("a user takes a key that root has given to its group", { skip: process.getuid?.() !== 0 }, (t) => {
+  const folder = mkdtempSync(join(tmpdir(), "leasehold-secret-"));
+  t.after(() => rmSync(folder, { recursive: true }));
+  const file = join(folder, "node.key");
+  writeFileSync(file, "key");
+  t.mock.method(process as { geteuid(): number }, "geteuid", () => 1000);
+  chmodSync(file, 0o440);
+  assert.equal(loadSecretFile(file), "key");
+  for (const mode of [0o660, 0o444]) {
+    chmodSync(file, mode);
+    assert.throws(() => loadSecretFile(file), { code: "secret-not-private" });
+  }
+});
+
 test("a key from systemd's LoadCredential= is accepted", { skip: process.getgid?.() !== 0 }, (t) => {
   const folder = mkdtempSync(join(tmpdir(), "leasehold-credentials-"));
   t.after(() => {
