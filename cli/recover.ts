@@ -54,7 +54,9 @@ export function addRecover(program: Command): void {
       daemon(config, ["--recover", ...lost.flatMap((name) => ["--lost", name]), "--by", requester()]);
       print(
         `Done: ${survivor.node} votes alone. Start its daemon, then add nodes with \`leasehold node add\`. ` +
-          "The lost nodes cannot rejoin under their names. Wipe their disks before you reuse the machines.",
+          "The lost nodes cannot rejoin under their names. Wipe their disks before you reuse the machines.\n" +
+          `First check \`leasehold keys list\`, and revoke again what was revoked. Block TCP ${survivor.apiPort} until ` +
+          "then if such a key is in wrong hands.",
       );
     });
 }
@@ -114,7 +116,10 @@ async function confirm(survivor: Survivor, lost: readonly string[]): Promise<voi
   print(
     `Without ${lost.join(", ")} the cluster has no majority.
 If they are lost for good, ${survivor.node} can go on alone:
-  - Decisions that ${survivor.node} has not received are lost, even acknowledged ones.
+  - Decisions that ${survivor.node} has not received are lost, even acknowledged ones. A key that was
+    revoked meanwhile works again, and an outlet that was found wrong is trusted again.
+  - An application may hold a lease that ${survivor.node} does not know, and would grant again at once.
+    First stop all programs that take leases, on every machine.
   - Your confirmation is the only proof that they have stopped. If one of them still runs,
     two machines will serve the same groups and can destroy their data. Check that they are off.
   - They cannot rejoin under their names.`,
