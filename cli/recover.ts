@@ -55,8 +55,8 @@ export function addRecover(program: Command): void {
       print(
         `Done: ${survivor.node} votes alone. Start its daemon, then add nodes with \`leasehold node add\`. ` +
           "The lost nodes cannot rejoin under their names. Wipe their disks before you reuse the machines.\n" +
-          `First check \`leasehold keys list\`, and revoke again what was revoked. Block TCP ${survivor.apiPort} until ` +
-          "then if such a key is in wrong hands.",
+          "First check `leasehold keys list`, and revoke again what was revoked. " +
+          `Block TCP ${survivor.apiPort} until then if such a key is in wrong hands.`,
       );
     });
 }

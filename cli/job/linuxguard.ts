@@ -228,7 +228,9 @@ if ($guard) {
 close($signals);
 adopt_orphans();
 my ($input, $deadline, $is_asking, $ask_at, $is_ordered, $is_closed, $is_throttled, @words) = ('', 0, 0, 0, 0);
-sub kill_at { return $deadline - (has_containers() || has_units() || $is_throttled || $mounts_disk ? $ENV{EARLIER} : 0) }
+sub kill_at {
+  return $deadline - (has_containers() || has_units() || $is_throttled || $mounts_disk ? $ENV{EARLIER} : 0);
+}
 sub listen_until {
   send_reports();
   if (!$is_asking && now() >= $ask_at) { $is_asking = 1; report('now', int(now())) }

@@ -149,7 +149,8 @@ test("a device with one session sees an order's connection end before its next o
   const server = spawn("perl", ["-e", script]);
   const [port] = await once(server.stdout, "data");
   const said = text(server.stdout);
-  const order = `bash -c 'for i in {1..20}; do { read; ((i % 2)) || echo bye >&0; } <>/dev/tcp/127.0.0.1/${port}; done'`;
+  const session = `{ read; ((i % 2)) || echo bye >&0; } <>/dev/tcp/127.0.0.1/${port}`;
+  const order = `bash -c 'for i in {1..20}; do ${session}; done'`;
   assert.ok(await deviceWith(`type: agent, agent: ${agentWith(order)}`).command("1", "off", 10 * TIMEOUT_MS));
   assert.equal(await said, "overlaps: 0");
 });

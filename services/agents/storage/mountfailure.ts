@@ -10,7 +10,8 @@ import { listMounts } from "./mounts.ts";
 const SIZE = `open(my $disk, "<", $ARGV[0]) or exit; read($disk, my $start, 66000);
 my %size = (xfs => sub { my ($block, $high, $low) = unpack(q(@4 N3), $start); $block * ($high * 2**32 + $low) },
   btrfs => sub { my ($low, $high) = unpack(q(@65745 V2), $start); $high * 2**32 + $low },
-  ext => sub { my ($low, $log, $high) = unpack(q(@1028 V @1048 V @1360 V), $start); ($high * 2**32 + $low) * 2**(10 + $log) });
+  ext => sub { my ($low, $log, $high) = unpack(q(@1028 V @1048 V @1360 V), $start);
+    ($high * 2**32 + $low) * 2**(10 + $log) });
 printf("%.0f", ($size{$ARGV[1] =~ s/\\d$//r} // exit)->())`;
 const SECTOR = 512;
 

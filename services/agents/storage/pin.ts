@@ -13,7 +13,8 @@ import { hasLostMount, noteOf } from "./ownmount.ts";
 /** As `fuser` and `lsof` show it. */
 const NAME = "leasehold-mount";
 /** The mount of a single file is no place to stay in. */
-const PIN = `chdir($ARGV[0]) or exit; $0 = "${NAME}"; exit if fork() // 1; close($_) for *STDIN, *STDOUT, *STDERR; sleep`;
+const PIN = `chdir($ARGV[0]) or exit; $0 = "${NAME}"; exit if fork() // 1;
+close($_) for *STDIN, *STDOUT, *STDERR; sleep`;
 const LOOK_MS = 2;
 const LOOKS = 500;
 
