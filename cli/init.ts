@@ -23,8 +23,6 @@ async function check(path: string, force: boolean) {
   const pausable = describePausable(pausableIn(document, null));
   if (pausable !== null && !force && !(await isPhysicalMachine()))
     refused.push(`${path}: ${pausable}. ${UNLESS_NEVER_PAUSED}`);
-  const { copyableDisks } = await import("../daemon/resources/copyable.ts");
-  refused.push(...(await copyableDisks(document, source, null)).map((each) => describeProblem(path, each)));
   if (refused.length > 0 && !force) throw new LeaseholdError("config-invalid", refused.join("\n"));
   const warnings = [...doubts, ...refused, ...withSuppliesApart(document).map(describeSuppliesApart)];
   if (pausable !== null) warnings.push(pausable);

@@ -293,8 +293,8 @@ export async function supervise(
     onMounted: (at) => {
       expectServer();
       warn(
-        `the job has mounted a disk at ${at}, which is unmounted at its end. A lease cannot prove that of a machine ` +
-          "that hangs, so give a disk that other machines reach to a group with a `filesystem` member",
+        `the job seems to have mounted a disk at ${at}, which is unmounted only if the job fails or is cut short. ` +
+          "If other machines reach that disk, give it to a group with a `filesystem` member: a lease cannot fence",
       );
     },
     onBusy: (places) => {

@@ -22,7 +22,6 @@ import { allChanges } from "./outliving/guardchanges.ts";
 import { forcedIn, withGuardedMembers, withOlderMembers } from "./outliving/guardedmembers.ts";
 import { unitsOf } from "./outliving/units.ts";
 import { withAllowedWork } from "./outliving/unleased.ts";
-import { copyableDisks } from "./resources/copyable.ts";
 import { withAgentChecks } from "./resources/metadata.ts";
 
 async function check(job: Extract<Job, { type: "check" }>): Promise<ApplyVerdict> {
@@ -49,9 +48,6 @@ async function check(job: Extract<Job, { type: "check" }>): Promise<ApplyVerdict
   const programs = missingPrograms(document, { running });
   const lacks = [...programs, ...units, ...missingChecks(document, running)];
   const found = withLacks(verdict, lacks, source, job.current, self, running);
-  const copyable =
-    job.force || !found.ok ? [] : await copyableDisks(document, source, job.restored ?? job.current);
-  if (copyable.length > 0) return { ok: false, problems: copyable };
   const complete = await withOutlivingChecks(
     found,
     source,

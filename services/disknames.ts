@@ -35,11 +35,13 @@ export const describeDisk = ({ fileSystem, medium, parts = [] }: DiskIdentity): 
 };
 
 export const describeOtherDisk = (member: string, name: string, found: DiskIdentity, known: DiskIdentity) =>
-  (isAnother(found, known)
-    ? `${name} is another disk here; name the disk by UUID= or /dev/disk/by-id. If you have formatted or replaced it, `
-    : `${name} has another device here, perhaps a snapshot; attach the original. If you have replaced it, `) +
+  (found.fileSystem === "" && known.fileSystem !== ""
+    ? `${name} shows no file system here. If it is the group's disk, run fsck. If it is new, `
+    : isAnother(found, known)
+      ? `${name} is another disk here; name the disk by UUID= or /dev/disk/by-id. If you have formatted or replaced it, `
+      : `${name} has another device here, perhaps a snapshot; attach the original. If you have replaced it, `) +
   `run on that machine: leasehold forget ${member} (it is ${describeDisk(found)}, and was ${describeDisk(known)})`;
 
 export const describeOldCopy = (member: string, name: string): string =>
   `${name} is a copy here, from before the group's last mount; attach the shared disk itself. If you have restored ` +
-  `it, run on that machine: leasehold forget ${member}`;
+  `or repaired it, run on that machine: leasehold forget ${member}`;

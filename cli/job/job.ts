@@ -7,6 +7,7 @@
  *                     until TIME        the answer to `now`
  *                     unit WORDS        a unit that the job's start has brought up
  *                     sentinel PID      kill this process when nothing of the job is left
+ *                     signalled         the job has got a signal, so its exit code tells nothing
  *                     finish            kill the job, and go on asking while systemd ends its part
  *   from the guard    now TIME          its clock, in milliseconds
  *                     started PID [LIMIT SLACK]
@@ -250,9 +251,10 @@ async function attend(
       const [started, limit, slack] = rest;
       pid = Number(started);
       if (limit && slack) tag = { limit, slack, variables };
-      onStarted(
-        (signal, isForced) => signals.writable && signals.write(`${signal} ${pid} ${Number(isForced)}\n`),
-      );
+      onStarted((signal, isForced) => {
+        order("signalled");
+        if (signals.writable) signals.write(`${signal} ${pid} ${Number(isForced)}\n`);
+      });
     }
     if (type === "ended") {
       outcome.end = { code: Number(rest[0]), atDeadline: rest[1] === "1" };

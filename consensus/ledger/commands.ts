@@ -31,7 +31,10 @@ export interface DiskIdentity {
   readonly medium: string;
   /** The media that have an id: of all devices of a Btrfs, or of an external log. Sorted, and never empty. */
   readonly parts?: readonly string[];
-  /** Of an ext2 to ext4 without a WWID: the time of its last mount, its count of mounts, and the KiB written. */
+  /**
+   * Numbers that grow with each mount. Of XFS, its superblock's place in the log. Of Btrfs, its generation. Of ext2 to
+   * ext4: the time of its last mount, its count of mounts, the KiB written, and the time of its last check.
+   */
   readonly mounts?: string;
 }
 export interface KnownDisk extends DiskIdentity {

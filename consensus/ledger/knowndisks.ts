@@ -21,13 +21,13 @@ export const isWrongFor = (a: DiskIdentity, b: DiskIdentity): boolean =>
   isAnother(a, b) || hasOtherPart(a, b);
 
 /**
- * `later` was read after `earlier`, and lacks its last mount. So it is a copy, or was restored from one. e2fsck and
- * tune2fs set the count back, so it only excuses a mount by a machine whose clock is behind.
+ * `later` was read after `earlier`, and lacks its last mount. So it is a copy, or was restored from one. A copy of an
+ * ext4 that was mounted since has a later time, but may lack writes, or a mount that no e2fsck explains.
  */
 export function lacksMount(later: DiskIdentity, earlier: DiskIdentity): boolean {
   const [now, then] = [later, earlier].map(({ mounts = "" }) => mounts.split(" ").map(Number.parseFloat));
-  const [time = 0, count = 0, written = 0] = now!.map((value, at) => value - then![at]!);
-  return !isAnother(later, earlier) && time < 0 && !(count > 0 && written > 0);
+  const [age = 0, count = 0, written = 0, checked = 1] = now!.map((value, at) => value - then![at]!);
+  return !isAnother(later, earlier) && (age < 0 || written < 0 || (age > 0 && count <= 0 && checked === 0));
 }
 
 export const identityIn = ({ fileSystem, medium, parts = [], mounts }: DiskIdentity) => ({

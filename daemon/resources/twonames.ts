@@ -11,7 +11,7 @@ import { mountsIn, type NestedMount, nestedMounts } from "../../services/nestedm
 const LOOK_MS = 5000;
 
 /** Does not wait for a program that hangs on a dead disk. The probes before a start decide then (X9). */
-export const run: RunProgram = ([program = "", ...args]) =>
+const run: RunProgram = ([program = "", ...args]) =>
   new Promise((resolve, reject) => {
     const env = { PATH: `${process.env.PATH}:/usr/sbin:/sbin` };
     const child = execFile(program, args, { env }, (error, output) => {
@@ -24,7 +24,7 @@ export const run: RunProgram = ([program = "", ...args]) =>
     }, LOOK_MS);
   });
 
-export const disksIn = (document: ClusterDocument | null) =>
+const disksIn = (document: ClusterDocument | null) =>
   (document?.groups ?? []).flatMap(({ name: group, members }, at) =>
     members.flatMap((member, index) => {
       const disk = member.type === "resource" ? diskNameOf(member) : "";

@@ -84,7 +84,7 @@ test("X10: a node whose disk lacks the group's mount is unfit, until an operator
   const mounted = (count: number) => ({
     fileSystem: "ext4 1111",
     medium: "",
-    mounts: `${1700 + count} ${count} 9`,
+    mounts: `${1700 + count} ${count} 9 1600`,
   });
   there(mounted(1), true);
   const copy = { found: mounted(0), isOldCopy: true } as const;
@@ -92,9 +92,11 @@ test("X10: a node whose disk lacks the group's mount is unfit, until an operator
   assert.match(`${finding?.type}: ${finding?.why}`, /^unfit: .* is a copy here/);
   assert.equal(judge({ found: mounted(0) }).finding, null, "a look from before the record");
   const isOld = (mounts: string) => lacksMount({ ...mounted(0), mounts }, mounted(1));
-  assert.equal(isOld("1701 0 9"), false, "tune2fs -C 0");
-  assert.equal(isOld("1650 2 10"), false, "a later mount by a slow clock");
-  assert.equal(isOld("1650 5 8"), true, "a copy from before the last e2fsck");
+  assert.equal(isOld("1701 0 9 1600"), false, "tune2fs -C 0");
+  assert.equal(isOld("1800 2 20 1600"), false, "a later mount by hand");
+  assert.equal(isOld("1800 1 20 1750"), false, "and after e2fsck");
+  assert.equal(isOld("1650 5 80 1500"), true, "a copy that was used before");
+  assert.equal(isOld("1800 1 20 1600"), true, "a copy that was tried since");
   there(judge(copy, offer).report!, true);
   assert.partialDeepStrictEqual(judge(copy, offer), { finding: null, keepsChoice: false });
 });

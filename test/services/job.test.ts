@@ -143,25 +143,41 @@ for (const [machine, before] of Object.entries(MACHINES)) {
   });
 }
 
-test("G13: a disk that the job has mounted is unmounted, and no other", {
+/** It has had the other disk too, and prepares a chroot. */
+const MOUNTS =
+  "mount other.img other; sleep 0.2; umount other; " +
+  "mount --source=own.img --target=own/; mkdir -p own/tmp; mount -t tmpfs none own/tmp; echo ready >&2";
+
+test("G13: a disk that a failed job has mounted is unmounted, and no other", {
   skip: !isRoot && "needs root",
 }, async (t) => {
   const sh = (script: string) => promisify(execFile)("sh", ["-ec", script], { cwd: top });
   const mounted = () =>
     ["own", "other"].filter((at) => readFileSync("/proc/mounts", "utf8").includes(`${top}/${at} `));
   await sh("for each in own other; do mkdir $each; truncate -s 8M $each.img; mkfs.ext4 -q $each.img; done");
-  t.after(() => sh("umount -q own other || true"));
+  t.after(() => sh("umount -qR own other || true"));
   for (const end of ["exit", "SIGKILL"] as const) {
-    const { child, said, exit } = lease(`mounts-${end}`, `cd ${top}; mount own.img own/; cd own; read line`);
-    await until("its warning", () => /has mounted a disk at \S+own,/.test(said()));
+    const { child, said, exit } = lease(`mounts-${end}`, `cd ${top}; ${MOUNTS}; cd own; read line`);
+    await until("its warning", () => /have mounted a disk/.test(said()) && /ready/.test(said()));
     await sh("mount other.img other");
-    if (end === "exit") child.stdin.end("\n");
+    if (end === "exit") child.stdin.end();
     else child.kill(end);
     await exit;
     if (end !== "exit") await until("the unmount", () => !mounted().includes("own"));
     assert.deepEqual(mounted(), ["other"]);
     await sh("umount other");
   }
+  assert.equal(await lease("mounts-stays", `cd ${top}; mount other.img other`).exit, 0);
+  assert.deepEqual(mounted(), ["other"], "a job that succeeds may share its mount with others");
+  await sh("umount other");
+  const { child, said } = lease("mounts-busy", `cd ${top}; ${MOUNTS}; read line`);
+  await until("its mount", () => /ready/.test(said()));
+  const shell = spawn("sleep", ["60"], { cwd: `${top}/own` });
+  started.push(shell);
+  child.kill("SIGKILL");
+  await until("a disk at rest", () => readFileSync("/proc/mounts", "utf8").includes(`${top}/own ext4 ro,`));
+  shell.kill();
+  await until("the unmount", () => mounted().length === 0);
 });
 
 test("a lease is released although the terminal is gone", async () => {

@@ -5,14 +5,12 @@ import { once } from "node:events";
 import { existsSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
 import { type TestContext, test } from "node:test";
-import { parseYaml } from "../../configuration/yaml.ts";
-import { copyableDisks } from "../../daemon/resources/copyable.ts";
+import { lacksMount } from "../../consensus/ledger/knowndisks.ts";
 import { cgroupMount } from "../../services/agents/cgroup.ts";
 import { ambiguityOf } from "../../services/agents/storage/identity.ts";
 import { listMounts } from "../../services/agents/storage/mounts.ts";
 import { diskOf, NamedMounts } from "../../services/agents/storage/namedmounts.ts";
 import { canReach, pathOf } from "../../services/agents/storage/signatures.ts";
-import { documentOf, yamlWith } from "../services/resources/documents.ts";
 import { folder, isMounted, node, outsider, resource, runner, sh, start, stop } from "./bench.ts";
 import { attach, identityIn, isContainer, memberOn, newDisk, noAgents, noBtrfs, noXfs } from "./loops.ts";
 
@@ -68,18 +66,25 @@ test("X10: a copy from before the group's mount is not the group's disk", async 
   assert.equal(await isOld(), undefined);
 });
 
-test("X10: a new disk needs a WWID, or a file system that notes its mounts", { skip: noBtrfs }, async (t) => {
-  await sh("truncate -s 120M virtual.img; mkfs.btrfs -q virtual.img");
-  const [virtual, counted] = [await attach("virtual.img"), await newDisk("counted")];
-  const problemsOf = (device: string, isNew = true) => {
-    const yaml = yamlWith(`{filesystem: ${device}, at: /srv/a}`);
-    return copyableDisks(documentOf(yaml), parseYaml("c.yaml", yaml), isNew ? null : documentOf(yaml));
-  };
-  assert.match((await problemsOf(virtual))[0]?.text ?? "", /has no WWID, and with btrfs .* --force/);
-  assert.deepEqual([await problemsOf(counted), await problemsOf(virtual, false)], [[], []]);
-  await withId(t, virtual, "8");
-  assert.deepEqual(await problemsOf(virtual), []);
-});
+for (const [type, skip] of [
+  ["xfs", noXfs],
+  ["btrfs", noBtrfs],
+] as const)
+  test(`X10: so it is with ${type}, at each mount`, { skip }, async () => {
+    await sh(`truncate -s 300M aged-${type}.img; mkfs.${type} -qK aged-${type}.img`);
+    const member = memberOn(`aged-${type}.data`, await attach(`aged-${type}.img`));
+    for (const round of ["first", "second"]) {
+      const copy = await identityIn(member);
+      await start(member);
+      const { mounts = "" } = await runner.survey(member, { sought: [copy], isKnown: true });
+      await stop(member);
+      assert.ok(lacksMount(copy, { ...copy, mounts }), round);
+      assert.equal(
+        (await runner.survey(member, { sought: [{ ...copy, mounts }], isKnown: true })).isOldCopy,
+        undefined,
+      );
+    }
+  });
 
 test("a mount that fails names the cause, and not the superblock", async () => {
   const refuses = async (device: string, parameters: Record<string, string>, why: RegExp) => {
@@ -411,7 +416,7 @@ test("X10: a Btrfs is known by the ids of its devices", { skip: noBtrfs }, async
   await assert.rejects(start({ ...member, clearedDisk }), /has another device here/);
   await stop(member);
   await start({ ...member, clearedDisk: found });
-  assert.deepEqual(await runner.survey(member, { sought: [clearedDisk], isKnown: true }), {
+  assert.partialDeepStrictEqual(await runner.survey(member, { sought: [clearedDisk], isKnown: true }), {
     parts: found.parts,
   });
   await stop(member);

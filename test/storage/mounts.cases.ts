@@ -167,6 +167,17 @@ test("a file system that turns read-only, or that somebody unmounts, has failed"
   }
 });
 
+test("X6: the monitor keeps a mount busy again after fuser -k", async () => {
+  const member = memory("pinned", `${folder}/pinned`, 200);
+  const pins = () => sh(`find /proc/[0-9]*/cwd -maxdepth 0 -lname ${folder}/pinned 2>&- | cut -d/ -f3`);
+  await start(member);
+  const first = await pins();
+  process.kill(Number(first), "SIGKILL");
+  await until("another pin", PATIENCE_MS, 50, async () => !["", first].includes(await pins()) || null);
+  await assert.rejects(sh("umount pinned"), /busy/);
+  await stop(member);
+});
+
 test("a start that fails says why, and its stop succeeds", async () => {
   for (const [source, why] of [
     ["/dev/disk/by-id/absent", /has no block device/],

@@ -16,7 +16,7 @@ import { awaitMountsAbove, whyMountIsMissed } from "./latemounts.ts";
 import { listMounts, type Mount, mountsToward } from "./mounts.ts";
 import { otherGroupsOn, spareOriginals } from "./othermounts.ts";
 import { forgetMount, hasNote, notedMount, noteMount, ownMount, type Place } from "./ownmount.ts";
-import { learnLayout, requireRecoverable, requireUnusedByGroup, thaw } from "./preparations.ts";
+import { learnLayout, requireRecoverable, requireUnusedByGroup, stampMount, thaw } from "./preparations.ts";
 import { whyReplaced, whyStaleBind } from "./replaced.ts";
 import { nameUsers } from "./users.ts";
 
@@ -80,6 +80,7 @@ export function withMountsElsewhere(resource: Resource, agent: ResourceAgent): R
       // mount falls back to read-only on a write-protected disk.
       if (lacksWriting(member, made))
         throw new Error(`${mount.source} could not be mounted for writing; see dmesg`);
+      if (isNew && (seen.place.disk ?? seen.place.image) !== null) await stampMount(made, operation);
     },
     async stop(operation) {
       const found = mountAt(await mountPointOf(mount.at, operation.run));

@@ -30,7 +30,7 @@ import { isWithin, listMounts, type Mount, mountsToward, withMountsOn } from "./
 import { otherGroupsOn, spareOriginals } from "./othermounts.ts";
 import { forgetMount, notedMount, noteMount, ownMount, type Place, showsWhatIsAsked } from "./ownmount.ts";
 import { withPin } from "./pin.ts";
-import { learnLayout, requireRecoverable, requireUnusedByGroup, thaw } from "./preparations.ts";
+import { learnLayout, requireRecoverable, requireUnusedByGroup, stampMount, thaw } from "./preparations.ts";
 import { whyReplaced, whyStaleBind } from "./replaced.ts";
 import { withShutdownOrder } from "./shutdownorder.ts";
 import { nameUsers, type User, usersOf } from "./users.ts";
@@ -170,6 +170,7 @@ async function start(resource: Resource, operation: StartOperation): Promise<voi
   // mount falls back to read-only on a write-protected disk.
   if (mount === undefined || isWronglyReadOnly(resource, mount))
     throw new Error(`${subject} could not be mounted for writing; see dmesg`);
+  if (state === "stopped" && !isBind(resource)) await stampMount(mount, operation);
 }
 
 export const isForReading = ({ parameters: { options = "" } }: Resource): boolean =>

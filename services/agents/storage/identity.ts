@@ -21,10 +21,12 @@ import { devicesWithin, extentOf, extentOfFile, extentOfMedium, mediumOf } from 
 import { isBtrfs, mountedPartsOf, type Parts, partsOf } from "./parts.ts";
 import { copyOf } from "./signatures.ts";
 
-/** Each mount of an ext2 to ext4 writes these to its superblock. */
-const MOUNTS = `open(my $disk, "<", $ARGV[0]) or exit; read($disk, my $block, 1408) == 1408 or exit;
-my ($time, $count, $low, $high) = unpack(q(@1068 V @1076 v @1400 V V), $block);
-printf("MOUNTS=%u %u %.0f$/", $time, $count, $low + $high * 2**32)`;
+/** Prints `mounts` for each file system that the start of a disk could be. */
+const MOUNTS = `read(STDIN, my $start, 69632); $start .= "\\0" x 69632;
+my ($cycle, $block, $time, $count, $checked, $low, $high, $generation) =
+  unpack(q(@240 N2 @1068 V @1076 v @1088 V @1400 V2 @65608 V), $start);
+printf("MOUNTS_xfs=%.0f$/MOUNTS_btrfs=%u$/", $cycle * 2**32 + $block, $generation);
+printf("MOUNTS_ext=%u %u %.0f %u$/", $time, $count, $low + $high * 2**32, $checked)`;
 
 /**
  * The direct read comes first. If a disk hangs, a program that is killed in a cached read blocks every later open.
@@ -33,7 +35,8 @@ printf("MOUNTS=%u %u %.0f$/", $time, $count, $low + $high * 2**32)`;
 const READ = `
 [ ! -b "$1" ] || dd if="$1" of=/dev/null iflag=direct bs=4096 count=1 status=none || exit 1
 [ ! -b "$1" ] || [ -n "$2" ] || blockdev --flushbufs "$1"
-perl -e '${MOUNTS}' "$1"
+[ ! -b "$1" ] || direct=iflag=direct
+dd if="$1" $direct bs=69632 count=1 status=none 2>/dev/null | perl -e '${MOUNTS}'
 blkid --probe --output export "$1"
 case $? in 0 | 2) exit 0 ;; 8) ;; *) exit 1 ;; esac
 for type in ${USUAL_TYPES}; do
@@ -48,16 +51,15 @@ async function read({ disk, image }: Source, run: RunProgram, isMounted: boolean
   if (path === null) return null;
   const { status, output } = await run(["sh", "-c", READ, "identity", path, isMounted ? "mounted" : ""]);
   if (status !== 0) return null;
-  const [type, uuid, journal, mounts] = ["TYPE", "UUID", "EXT_JOURNAL", "MOUNTS"].map(
-    (key) => new RegExp(`^${key}=(.*)`, "m").exec(output)?.[1],
-  );
+  const valueFor = (key: string) => new RegExp(`^${key}=(.*)`, "m").exec(output)?.[1];
+  const [type, uuid, journal] = ["TYPE", "UUID", "EXT_JOURNAL"].map(valueFor);
+  const mounts = valueFor(`MOUNTS_${type?.replace(/^ext[234]$/, "ext")}`);
   // Each node may name another device of one Btrfs.
   const medium = type === "btrfs" ? "" : mediumOf(disk ? extentOf(disk.number) : extentOfFile(path));
-  // The copy of a disk has its volumes, with their UUIDs.
-  const age = /^ext[234]$/.test(type ?? "") &&
-    !medium.startsWith("wwid ") &&
-    mounts !== undefined && { mounts };
-  return { found: { fileSystem: type && uuid ? `${type} ${uuid}` : "", medium, ...age }, journal };
+  return {
+    found: { fileSystem: type && uuid ? `${type} ${uuid}` : "", medium, ...(mounts && { mounts }) },
+    journal,
+  };
 }
 
 /** Without its parts. Null if there is nothing to read, as with DRBD on a secondary. */

@@ -50,7 +50,7 @@ export async function whyUnmountable(
     return `${subject} has a partition table; name its partition`;
   if (type === undefined)
     return status === 2 && /superblock/.test(said)
-      ? `${subject} has no file system; if it is the right disk, stop the group and run mkfs`
+      ? `${subject} has no file system, or a damaged one. If it should have data, run fsck; if it is new, mkfs`
       : null;
   const kindOf = (name: string): string => name.replace(/^ext[234]$/, "ext");
   if (/^(ext[234]|xfs|btrfs)$/.test(asked ?? "") && kindOf(asked!) !== kindOf(type))

@@ -5,7 +5,7 @@
 import { setTimeout as wait } from "node:timers/promises";
 import { processesIn } from "../cgroup.ts";
 import { plain } from "../checks/answers.ts";
-import type { Operation, ResourceAgent } from "../resources/agent.ts";
+import { type Operation, type ResourceAgent, works } from "../resources/agent.ts";
 import { attempt } from "../tags.ts";
 import { textOf } from "./kernelfiles.ts";
 import { hasLostMount, noteOf } from "./ownmount.ts";
@@ -13,13 +13,18 @@ import { hasLostMount, noteOf } from "./ownmount.ts";
 /** As `fuser` and `lsof` show it. */
 const NAME = "leasehold-mount";
 /** The mount of a single file is no place to stay in. */
-const PIN = `chdir($ARGV[0]) or exit; $0 = "${NAME}"; exit if fork() // 1;
-close($_) for *STDIN, *STDOUT, *STDERR; sleep`;
+const PIN = `chdir($ARGV[0]) && open(my $members, ">", "$ARGV[1]/cgroup.procs") or exit; $0 = "${NAME}";
+if (my $pid = fork() // exit) { syswrite($members, $pid); exit }
+close($_) for *STDIN, *STDOUT, *STDERR, $members; sleep`;
 const LOOK_MS = 2;
 const LOOKS = 500;
 
 const pinsOf = ({ cgroup }: Operation): number[] =>
   processesIn(cgroup).filter((pid) => textOf(`/proc/${pid}/comm`).trim() === NAME);
+
+async function pin(at: string, operation: Operation): Promise<void> {
+  if (pinsOf(operation).length === 0) await operation.run(["perl", "-e", PIN, at, operation.cgroup]);
+}
 
 async function unpin(operation: Operation): Promise<void> {
   for (let looks = 0, pins = pinsOf(operation); pins.length > 0 && looks < LOOKS; looks++) {
@@ -44,7 +49,13 @@ export const withPin = (at: string, agent: ResourceAgent): ResourceAgent => ({
   ...agent,
   async start(operation) {
     await agent.start(operation);
-    if (pinsOf(operation).length === 0) await operation.launch(["perl", "-e", PIN, at]);
+    await pin(at, operation);
+  },
+  async monitor(operation) {
+    const health = await agent.monitor(operation);
+    // `fuser -k` is the usual answer to "target is busy".
+    if (operation.recurs && works(health)) await pin(at, operation);
+    return health;
   },
   async stop(operation) {
     await unpin(operation);

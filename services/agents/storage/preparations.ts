@@ -8,7 +8,7 @@ import { ResourceRecords } from "../resources/records.ts";
 import { realPathBy, type Source } from "./disks.ts";
 import { requireClearedDisk } from "./identity.ts";
 import { textOf } from "./kernelfiles.ts";
-import { isWithin } from "./mounts.ts";
+import { isWithin, type Mount } from "./mounts.ts";
 import { isBtrfs } from "./parts.ts";
 import { nameUsers, usersOf } from "./users.ts";
 
@@ -91,6 +91,18 @@ export async function requireRecoverable(
       `${name} was used without a journal and not unmounted, and e2fsck -p ${summary}; ` +
         "stop the group, and run e2fsck -f",
     );
+}
+
+/** A file without a name leaves no trace, and gives Btrfs something to commit. */
+const STAMPS: Readonly<Record<string, string>> = {
+  xfs: 'fsfreeze --freeze "$0" && fsfreeze --unfreeze "$0"',
+  btrfs: `perl -MFcntl -e 'sysopen(my $file, $ARGV[0], 020000000 | O_DIRECTORY | O_WRONLY)' "$0" && sync -f "$0"`,
+};
+
+/** XFS and Btrfs write no superblock when they are mounted, so nothing would tell the disk from a copy (X10). */
+export async function stampMount({ at, type, options }: Mount, { launch }: StartOperation): Promise<void> {
+  const script = STAMPS[type];
+  if (script !== undefined && !options.includes("ro")) await launch(["sh", "-c", script, at]);
 }
 
 /** A frozen file system keeps its disk after the unmount, and has no path left to thaw it by (X6). */
