@@ -2,7 +2,7 @@
 import type { NodeId } from "../consensus/core/types.ts";
 import { findingOf } from "../consensus/ledger/outlets.ts";
 import { currentSession, nodeSpecOf } from "../consensus/ledger/query.ts";
-import { awayAndUntested, describeUntested } from "../consensus/ledger/shots.ts";
+import { awayAndUntested, describeUntested, isHeld, shotsInTheWay } from "../consensus/ledger/shots.ts";
 import type { Ledger, Outlet } from "../consensus/ledger/types.ts";
 import { awaitsProof, executorOf, neededShots } from "../consensus/ledger/unproven.ts";
 import { recentProofs, SHOT_LIMITS } from "./policy.ts";
@@ -43,6 +43,14 @@ function describeWait(ledger: Ledger, node: NodeId, wallClock: number): string {
     ledger,
     neededShots(ledger).filter(({ target }) => target === node),
   );
+  const held = shotsInTheWay(ledger, executor?.node ?? node, node).find((other) =>
+    isHeld(ledger, ledger.shots.get(other)!),
+  );
+  if (hindrance === null && held !== undefined)
+    return (
+      `${node} is not shot, because the kernel of ${ledger.shots.get(held)?.heldBy} may still send an order to ` +
+      `switch ${held} off, and no majority would be left${reset}. If ${confirm}`
+    );
   if (hindrance === null && executor !== null)
     return (
       `${node} is not proven to be off yet: ${executor.node}, its successor, switches it off${reset}. ` +

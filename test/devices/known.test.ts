@@ -149,12 +149,16 @@ const metadataWith = (name: string, parameters: readonly string[]) =>
     <actions><action name="off"/><action name="status"/></actions></resource-agent>`);
 const specWith = (fields: string) => read(documentWith(fields)).document.devices![0] as RemoteDeviceSpec;
 
-test("R8: fence_gce is refused with the option that invents the status", async () => {
-  const gce = await metadataWith("fence_gce", ["plug", "baremetalsolution"]);
+test("R8: fence_gce needs a zone, and must not invent the status", async () => {
+  const gce = await metadataWith("fence_gce", ["plug", "zone", "baremetalsolution"]);
   const objections = (more: string) =>
     objectionsTo(specWith(`type: agent, agent: fence_gce${more}`), gce, ["1"]);
-  assert.deepEqual(objections(""), []);
-  assert.match(objections(", options: {baremetalsolution: true}")[0]?.text ?? "", /invent the status/);
+  assert.deepEqual(objections(", options: {zone: a}"), []);
+  assert.match(objections("")[0]?.text ?? "", /needs zone/);
+  assert.match(
+    objections(", options: {zone: a, baremetalsolution: true}")[0]?.text ?? "",
+    /invent the status/,
+  );
 });
 
 test("proxmox also fits an agent from before pve_node_auto", async () => {
