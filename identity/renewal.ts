@@ -1,12 +1,12 @@
 /** Replaces a key and its certificate in their directory, so that a power cut leaves a matching pair. */
 import { X509Certificate } from "node:crypto";
-import { closeSync, existsSync, fsyncSync, openSync, renameSync, rmSync, statSync } from "node:fs";
+import { chmodSync, closeSync, existsSync, fsyncSync, openSync, renameSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { LeaseholdError } from "../errors.ts";
 import { type Authority, type CertifiedKey, makeNodeCertificate } from "./authority.ts";
 import { loadClientIdentity } from "./identity.ts";
 import { hasAuthority } from "./issuing.ts";
-import { writePublicFile, writeSecretFile } from "./secrets.ts";
+import { loadPublicFile, writePublicFile, writeSecretFile } from "./secrets.ts";
 
 export const YEAR_MS = 365 * 24 * 3_600_000;
 /** Of a certificate that renews itself. */
@@ -30,12 +30,18 @@ export async function renewNode(secrets: string, authority: Authority, now: numb
 /** The key is written first and renamed first. A new certificate without a new key is therefore complete. */
 export function replaceKey(dir: string, { key, certificate }: CertifiedKey): void {
   finishReplacement(dir);
-  if (!new X509Certificate(certificate).verify(new X509Certificate(loadClientIdentity(dir).tls.ca).publicKey))
+  if (
+    !new X509Certificate(certificate).verify(
+      new X509Certificate(loadPublicFile(join(dir, "ca.crt"))).publicKey,
+    )
+  )
     throw new LeaseholdError("certificate", `${dir} belongs to another authority, and stays as it is`);
   const owner = statSync(join(dir, "node.key"));
   durably(dir, () => rmSync(join(dir, "node.crt.new"), { force: true }));
   rmSync(join(dir, "node.key.new"), { force: true });
   durably(dir, () => writeSecretFile(join(dir, "node.key.new"), key, owner));
+  // Root has handed it to a group.
+  if (owner.uid === 0 && (owner.mode & 0o077) === 0o040) chmodSync(join(dir, "node.key.new"), 0o640);
   durably(dir, () => writePublicFile(join(dir, "node.crt.new"), certificate, owner));
   durably(dir, () => renameSync(join(dir, "node.key.new"), join(dir, "node.key")));
   finishReplacement(dir);

@@ -9,9 +9,10 @@ import { A_NAME, NAME } from "../../configuration/fieldreader.ts";
 import { readSettings } from "../../configuration/node.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { type Authority, type CertifiedKey, makeClientCertificate } from "../../identity/authority.ts";
-import { loadClientIdentity, writeIdentity, writeRevokedNodes } from "../../identity/identity.ts";
+import { writeIdentity, writeRevokedNodes } from "../../identity/identity.ts";
 import { free, hasAuthority, issueNode, openIssuer } from "../../identity/issuing.ts";
 import { expiryOf, renewNode, replaceKey } from "../../identity/renewal.ts";
+import { loadPublicFile } from "../../identity/secrets.ts";
 import { type Where, withCluster } from "../connect.ts";
 import { print, requester } from "../output.ts";
 import { requireOwnCluster } from "./authority.ts";
@@ -108,7 +109,10 @@ export async function renewKey(name: string | undefined, options: IssueOptions):
   const { authority, online } = findAuthority(options);
   if (name === undefined) return renewOwnKey(authority, options);
   const directory = resolve(options.out, `client-${name}`);
-  const old = existsSync(join(directory, "node.crt")) ? loadClientIdentity(directory).tls : null;
+  const textOf = (file: string): string => loadPublicFile(join(directory, file));
+  const old = existsSync(join(directory, "node.crt"))
+    ? { ca: textOf("ca.crt"), cert: textOf("node.crt") }
+    : null;
   if (old !== null && old.ca.trim() !== authority.certificate.trim())
     throw invalid(`${directory} belongs to another cluster; choose another --out`);
   const listed = online ? (await fetchKeys(options)).find((key) => key.name === name) : undefined;

@@ -14,6 +14,7 @@ import {
   makeNodeCertificate,
 } from "../../identity/authority.ts";
 import { loadClientIdentity, loadIdentity, writeIdentity } from "../../identity/identity.ts";
+import { replaceKey } from "../../identity/renewal.ts";
 import { loadSecretFile } from "../../identity/secrets.ts";
 
 let dir: string;
@@ -208,6 +209,19 @@ test("a user takes a key that root has given to its group", { skip: process.getu
     chmodSync(file, mode);
     assert.throws(() => loadSecretFile(file), { code: "secret-not-private" });
   }
+});
+
+test("its group can read that key after a renewal too", { skip: process.getuid?.() !== 0 }, async () => {
+  const certify = () => makeNodeCertificate(authority, "n1", []);
+  const shared = join(dir, "shared");
+  writeIdentity(shared, { ca: authority.certificate, certified: await certify(), heartbeatKeys: [] });
+  chmodSync(join(shared, "node.key"), 0o640);
+  const renewed = await certify();
+  replaceKey(shared, renewed);
+  assert.deepEqual(
+    [modeOf("shared", "node.key"), readFileSync(join(shared, "node.key"), "utf8")],
+    ["640", renewed.key],
+  );
 });
 
 test("a key from systemd's LoadCredential= is accepted", { skip: process.getgid?.() !== 0 }, (t) => {
