@@ -38,7 +38,8 @@ export const describeOtherDisk = (member: string, name: string, found: DiskIdent
   (found.fileSystem === "" && known.fileSystem !== ""
     ? `${name} shows no file system here. If it is the group's disk, run fsck. If it is new, `
     : isAnother(found, known)
-      ? `${name} is another disk here; name the disk by UUID= or /dev/disk/by-id. If you have formatted or replaced it, `
+      ? `${name} is another disk here; name the disk by UUID= or /dev/disk/by-id. ` +
+        "If you have formatted or replaced it, "
       : `${name} has another device here, perhaps a snapshot; attach the original. If you have replaced it, `) +
   `run on that machine: leasehold forget ${member} (it is ${describeDisk(found)}, and was ${describeDisk(known)})`;
 

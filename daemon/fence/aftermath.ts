@@ -226,11 +226,11 @@ export function watchAftermath(parts: NodeParts, propose: (command: Command) => 
   const over = new AbortController();
   void (async () => {
     for (
-      const settled = new Set<string>();
+      const [settled, seen] = [new Set<string>(), new Map()];
       !over.signal.aborted;
       await sleep(SUPPLIES_MS, null, { ref: false })
     )
-      await restoreSupplies(parts, parts.wallClock() - RECALL_MS, settled).catch((error: Error) =>
+      await restoreSupplies(parts, parts.wallClock() - RECALL_MS, settled, seen).catch((error: Error) =>
         parts.log.warn(`the supplies of failed shots could not be followed up: ${error.message}`),
       );
   })();

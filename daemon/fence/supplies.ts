@@ -24,9 +24,22 @@ function mayRestore(parts: NodeParts, node: NodeId): boolean {
   );
 }
 
-/** Follows up the orders in the journal since `since`. `settled` keeps those that have left nothing off. */
-export async function restoreSupplies(parts: NodeParts, since: number, settled: Set<string>): Promise<void> {
+/** A node tries again a little more than a shot's time later, and would cut the machine in its boot. */
+const QUIET_SHOTS = 2;
+
+/**
+ * Follows up the orders in the journal since `since`. `settled` keeps those that have left nothing off, and `seen` when
+ * each node's newest record of a shot was first seen.
+ */
+export async function restoreSupplies(
+  parts: NodeParts,
+  since: number,
+  settled: Set<string>,
+  seen = new Map<NodeId, { readonly index: number; readonly at: number }>(),
+): Promise<void> {
   const { fencing, replica } = parts;
+  for (const [node, { index }] of replica.ledger.shots)
+    if (seen.get(node)?.index !== index) seen.set(node, { index, at: parts.wallClock() });
   const nodes =
     replica.ledger.document?.nodes.filter(({ power }) => power?.some(({ length }) => length > 1)) ?? [];
   const orders = nodes.length === 0 ? [] : await cutSupplies(fencing.journal, since);
@@ -35,9 +48,11 @@ export async function restoreSupplies(parts: NodeParts, since: number, settled: 
     const key = JSON.stringify([name, at, level]);
     if (node === undefined || settled.has(key) || !mayRestore(parts, node)) continue;
     const hasLanded = parts.wallClock() > at + reachOf(replica.ledger, node);
-    // The shot at a silent node may yet give its proof.
+    // The shots at a silent node, of any node, may yet give a proof.
+    const lastShot = Math.max(at, seen.get(node)?.at ?? at);
+    const isQuiet = parts.wallClock() > lastShot + QUIET_SHOTS * reachOf(replica.ledger, node);
     const wasHeard = isHeard(parts, node);
-    if (!wasHeard && !hasLanded) continue;
+    if (!wasHeard && !isQuiet) continue;
     const read = await Promise.all(level.map((outlet) => inspectHere(parts, outlet)));
     const statusOf = (outlet: Outlet) => read[level.findIndex((each) => includes([each], outlet))]?.status;
     const off = outlets.filter((outlet) => statusOf(outlet) === "off");

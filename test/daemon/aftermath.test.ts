@@ -356,6 +356,8 @@ test("F9: the next daemon gives a supply back that a failed shot has cut", async
     if (wasInDoubt) continue;
     await next.fencing.power({ ...order, outlets: [outlet, dead] });
     assert.equal(await isOnAfter(null, "obeys"), false);
+    state.wallClock += 1.5 * reachOf(ledger, alpha);
+    assert.equal(await isOnAfter(null, "obeys"), false, "the next try would cut it in its boot");
     state.wallClock += 60_000;
     assert.equal(await isOnAfter(null, "obeys"), true, "its other feed may be dead");
   }

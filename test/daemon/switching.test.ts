@@ -53,9 +53,15 @@ test("F9: an order that fails halfway gives the power back, and names another no
     });
     const parts = boot();
     hear(parts, (node) => state.isOn || !fed.includes(node));
+    let isWished = false;
+    const ask = async (_node: NodeId, _call: string, { keep = isWished }) => {
+      isWished = keep;
+    };
+    Object.assign(parts, { calls: { ask } });
     const switching = { parts, node: alpha, levels: [[outlet, dead]], cause: {}, staysOff, report: () => {} };
     await assert.rejects(switchOff(switching as unknown as Switching), said);
     assert.equal(state.isOn, !(staysOff && fed.includes(alpha)), `${said}`);
+    if (staysOff) assert.equal(isWished, !state.isOn, "the other nodes leave it off too");
   }
 });
 
