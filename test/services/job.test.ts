@@ -151,13 +151,18 @@ const MOUNTS =
 test("G13: a disk that a failed job has mounted is unmounted, and no other", {
   skip: !isRoot && "needs root",
 }, async (t) => {
-  const sh = (script: string) => promisify(execFile)("sh", ["-ec", script], { cwd: top });
-  const mounted = () =>
-    ["own", "other"].filter((at) => readFileSync("/proc/mounts", "utf8").includes(`${top}/${at} `));
+  // A disk that is mounted on the machine itself would hold back the groups of every lab (X12).
+  const apart = spawn("unshare", ["--mount", "sh", "-c", "echo; read line"]);
+  t.after(() => apart.kill());
+  await once(apart.stdout, "data");
+  const inside = ["nsenter", `--mount=/proc/${apart.pid}/ns/mnt`];
+  const sh = (script: string) =>
+    promisify(execFile)(inside[0]!, [...inside.slice(1), "sh", "-ec", `cd ${top}; ${script}`]);
+  const table = () => readFileSync(`/proc/${apart.pid}/mounts`, "utf8");
+  const mounted = () => ["own", "other"].filter((at) => table().includes(`${top}/${at} `));
   await sh("for each in own other; do mkdir $each; truncate -s 8M $each.img; mkfs.ext4 -q $each.img; done");
-  t.after(() => sh("umount -qR own other || true"));
   for (const end of ["exit", "SIGKILL"] as const) {
-    const { child, said, exit } = lease(`mounts-${end}`, `cd ${top}; ${MOUNTS}; cd own; read line`);
+    const { child, said, exit } = lease(`mounts-${end}`, `cd ${top}; ${MOUNTS}; cd own; read line`, inside);
     await until("its warning", () => /have mounted a disk/.test(said()) && /ready/.test(said()));
     await sh("mount other.img other");
     if (end === "exit") child.stdin.end();
@@ -167,15 +172,15 @@ test("G13: a disk that a failed job has mounted is unmounted, and no other", {
     assert.deepEqual(mounted(), ["other"]);
     await sh("umount other");
   }
-  assert.equal(await lease("mounts-stays", `cd ${top}; mount other.img other`).exit, 0);
+  assert.equal(await lease("mounts-stays", `cd ${top}; mount other.img other`, inside).exit, 0);
   assert.deepEqual(mounted(), ["other"], "a job that succeeds may share its mount with others");
   await sh("umount other");
-  const { child, said } = lease("mounts-busy", `cd ${top}; ${MOUNTS}; read line`);
+  const { child, said } = lease("mounts-busy", `cd ${top}; ${MOUNTS}; read line`, inside);
   await until("its mount", () => /ready/.test(said()));
-  const shell = spawn("sleep", ["60"], { cwd: `${top}/own` });
+  const shell = spawn("sleep", ["60"], { cwd: `/proc/${apart.pid}/root${top}/own` });
   started.push(shell);
   child.kill("SIGKILL");
-  await until("a disk at rest", () => readFileSync("/proc/mounts", "utf8").includes(`${top}/own ext4 ro,`));
+  await until("a disk at rest", () => table().includes(`${top}/own ext4 ro,`));
   shell.kill();
   await until("the unmount", () => mounted().length === 0);
 });
