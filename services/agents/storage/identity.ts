@@ -21,8 +21,8 @@ import { devicesWithin, extentOf, extentOfFile, extentOfMedium, mediumOf } from 
 import { isBtrfs, mountedPartsOf, type Parts, partsOf } from "./parts.ts";
 import { copyOf } from "./signatures.ts";
 
-/** Prints `mounts` for each file system that the start of a disk could be. */
-const MOUNTS = `read(STDIN, my $start, 69632); $start .= "\\0" x 69632;
+/** Prints `mounts` for each file system that the start of a disk could be. Zeros would pass for an old copy. */
+const MOUNTS = `read(STDIN, my $start, 69632) or exit 1; $start .= "\\0" x 69632;
 my ($cycle, $block, $time, $count, $checked, $low, $high, $generation) =
   unpack(q(@240 N2 @1068 V @1076 v @1088 V @1400 V2 @65608 V), $start);
 printf("MOUNTS_xfs=%.0f$/MOUNTS_btrfs=%u$/", $cycle * 2**32 + $block, $generation);
@@ -36,7 +36,7 @@ const READ = `
 [ ! -b "$1" ] || dd if="$1" of=/dev/null iflag=direct bs=4096 count=1 status=none || exit 1
 [ ! -b "$1" ] || [ -n "$2" ] || blockdev --flushbufs "$1"
 [ ! -b "$1" ] || direct=iflag=direct
-dd if="$1" $direct bs=69632 count=1 status=none 2>/dev/null | perl -e '${MOUNTS}'
+dd if="$1" $direct bs=69632 count=1 status=none 2>/dev/null | perl -e '${MOUNTS}' || [ ! -b "$1" ] || exit 1
 blkid --probe --output export "$1"
 case $? in 0 | 2) exit 0 ;; 8) ;; *) exit 1 ;; esac
 for type in ${USUAL_TYPES}; do

@@ -100,9 +100,15 @@ const STAMPS: Readonly<Record<string, string>> = {
 };
 
 /** XFS and Btrfs write no superblock when they are mounted, so nothing would tell the disk from a copy (X10). */
-export async function stampMount({ at, type, options }: Mount, { launch }: StartOperation): Promise<void> {
+export async function stampMount(
+  { at, type, options }: Mount,
+  { launch, warn }: StartOperation,
+): Promise<void> {
   const script = STAMPS[type];
-  if (script !== undefined && !options.includes("ro")) await launch(["sh", "-c", script, at]);
+  if (script === undefined || options.includes("ro")) return;
+  const { status, summary } = await launch(["sh", "-c", script, at]);
+  if (status !== 0)
+    warn(`a node may take a copy of ${at} for the disk, because marking its mount ${summary}`);
 }
 
 /** A frozen file system keeps its disk after the unmount, and has no path left to thaw it by (X6). */
