@@ -39,7 +39,7 @@ export async function restoreSupplies(
 ): Promise<void> {
   const { fencing, replica } = parts;
   for (const [node, { index }] of replica.ledger.shots)
-    if (seen.get(node)?.index !== index) seen.set(node, { index, at: parts.wallClock() });
+    if (seen.get(node)?.index !== index) seen.set(node, { index, at: parts.now() });
   const nodes =
     replica.ledger.document?.nodes.filter(({ power }) => power?.some(({ length }) => length > 1)) ?? [];
   const orders = nodes.length === 0 ? [] : await cutSupplies(fencing.journal, since);
@@ -49,8 +49,9 @@ export async function restoreSupplies(
     if (node === undefined || settled.has(key) || !mayRestore(parts, node)) continue;
     const hasLanded = parts.wallClock() > at + reachOf(replica.ledger, node);
     // The shots at a silent node, of any node, may yet give a proof.
-    const lastShot = Math.max(at, seen.get(node)?.at ?? at);
-    const isQuiet = parts.wallClock() > lastShot + QUIET_SHOTS * reachOf(replica.ledger, node);
+    const sinceRecord = parts.now() - (seen.get(node)?.at ?? Number.NEGATIVE_INFINITY);
+    const isQuiet =
+      Math.min(parts.wallClock() - at, sinceRecord) > QUIET_SHOTS * reachOf(replica.ledger, node);
     const wasHeard = isHeard(parts, node);
     if (!wasHeard && !isQuiet) continue;
     const read = await Promise.all(level.map((outlet) => inspectHere(parts, outlet)));

@@ -342,11 +342,11 @@ test("F9: the next daemon gives a supply back that a failed shot has cut", async
     const { fencing } = boot();
     if (wasInDoubt) await fencing.findings.note(alpha, [outlet], "off");
     await fencing.power({ ...order, outlets: [outlet, dead] });
-    const [next, settled] = [boot(), new Set<string>()];
+    const [next, settled, seen] = [boot(), new Set<string>(), new Map()];
     const isOnAfter = async (heard: number | null, type: "dead" | "obeys"): Promise<boolean> => {
       state.heard = heard;
       await pdu.behave({ type, delay: 0 });
-      await restoreSupplies(next, -1, settled);
+      await restoreSupplies(next, -1, settled, seen);
       return state.isOn;
     };
     assert.deepEqual(
@@ -359,6 +359,10 @@ test("F9: the next daemon gives a supply back that a failed shot has cut", async
     state.wallClock += 1.5 * reachOf(ledger, alpha);
     assert.equal(await isOnAfter(null, "obeys"), false, "the next try would cut it in its boot");
     state.wallClock += 60_000;
+    ledger.shots.set(alpha, { by: gamma, id: "1", lasts: 1, staysOff: false, index: logIndex(1) });
+    assert.equal(await isOnAfter(null, "obeys"), false, "another node has just fired");
+    const later = next.now() + 60_000;
+    Object.assign(next, { now: () => later });
     assert.equal(await isOnAfter(null, "obeys"), true, "its other feed may be dead");
   }
 });
