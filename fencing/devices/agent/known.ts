@@ -20,12 +20,13 @@ export type Amendment =
 export type Finding =
   /** It cuts the power, and reads only that as off. An amendment makes it work with more devices. */
   | { readonly type: "true"; readonly amendment?: Amendment }
-  /** It does so with the amendment, with `settle`, or without that option. */
+  /** It does so with the amendment, with `settle`, without that option, or with one of those. */
   | {
       readonly type: "conditional";
       readonly amendment?: Amendment;
       readonly settles?: true;
       readonly without?: { readonly option: string; readonly why: string };
+      readonly needs?: { readonly options: readonly string[]; readonly otherwise: string };
     }
   | { readonly type: "false"; readonly why: string; readonly instead?: string };
 
@@ -66,6 +67,10 @@ const ROWS: readonly (readonly [agents: string, finding: Finding])[] = [
     {
       type: "conditional",
       without: { option: "baremetalsolution", why: "makes the agent invent the status" },
+      needs: {
+        options: ["zone", "plugzonemap"],
+        otherwise: "switches the first instance of that name in any zone",
+      },
     },
   ],
 

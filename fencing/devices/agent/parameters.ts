@@ -147,10 +147,12 @@ export function objectionsTo(
       field: ["options", "plug_separator"],
       text: "makes some agents switch only the first outlet (R8); leave it out, and list each in the node's power",
     });
-  if (metadata.name === "fence_gce" && !spec.options?.zone && !spec.options?.plugzonemap)
+  const finding = KNOWN_AGENTS.get(metadata.name);
+  const needs = finding?.type === "conditional" ? finding.needs : undefined;
+  if (needs?.options.every((name) => !spec.options?.[name]))
     found.push({
       field: ["options"],
-      text: "needs zone or plugzonemap, or the agent switches the first instance of that name in any zone (R8)",
+      text: `needs ${needs.options.join(" or ")}, or the agent ${needs.otherwise} (R8)`,
     });
   const given = new Map<string, string>();
   for (const setting of settingsOf(spec, metadata)) {
