@@ -38,7 +38,7 @@ sub follow_mounts {
 sub is_named {
   my ($mount) = @_;
   my %is_word = map { $_ => 1 } @{$words_of_mount{$mount}};
-  return 1 if grep { /^(-[a-z]*a[a-z]*|--all)$/ } keys %is_word;
+  return 1 if grep { /^(-[cfFnrvw]*a[cfFnrvw]*|--all)$/ } keys %is_word;
   for (grep { !/^\s*#/ } split(/\n/, get('/etc/fstab'))) {
     my ($source, $at) = map { unescaped($_) } split;
     $is_word{$at} = 1 if $is_word{$source} || $is_word{$source =~ s/^[A-Z]+=//r};
