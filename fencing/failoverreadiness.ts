@@ -70,6 +70,8 @@ export interface DeviceFacts {
   readonly failedAt?: Millis;
   /** The trouble is a finding about the outlet, and no fault of the device (F10). */
   readonly isDoubted?: boolean;
+  /** That finding is only a shot or a test that has failed, so the next may work. */
+  readonly isStillTried?: boolean;
 }
 
 /** An outlet whose newest query has failed on the node `from`. */
@@ -205,7 +207,7 @@ function unfenced(facts: ReadinessFacts, dead: NodeId, now: Millis): Obstacle[] 
         withoutProof(
           facts,
           dead,
-          `${group.name} ${mayWorkElsewhere(facts, dead, group) ? "may stay" : "stays"} down`,
+          `${group.name} ${mayStillWork(facts, dead, group) ? "may stay" : "stays"} down`,
           now,
         ) ??
         untested(facts, dead, `${group.name} stays down`) ??
@@ -219,16 +221,23 @@ function untested({ nodes }: ReadinessFacts, dead: NodeId, of: string): Obstacle
   return { dead, of, why: describeUntested(dead, awayAndUntested) };
 }
 
-/** A query can fail for a cause on this node alone. That is open until the other successors report theirs. */
-function mayWorkElsewhere(
+/**
+ * A device that has failed once is still tried. A query can fail for a cause on this node alone, which is open until
+ * the other successors report theirs.
+ */
+function mayStillWork(
   { self, devices, peerOutlets = [] }: ReadinessFacts,
   dead: NodeId,
   group: GroupFacts,
 ): boolean {
+  const own = devices.filter(({ node }) => node === dead);
+  const isTried = (level: number): boolean =>
+    own.every((each) => each.level !== level || each.trouble === undefined || each.isStillTried);
+  if (own.some(({ level, isStillTried }) => isStillTried && isTried(level))) return true;
   const hasFailed = (from: NodeId): boolean =>
     peerOutlets.some((each) => each.from === from && each.node === dead);
   return (
-    devices.some(({ node, trouble, isDoubted }) => node === dead && trouble !== undefined && !isDoubted) &&
+    own.some(({ trouble, isDoubted }) => trouble !== undefined && !isDoubted) &&
     group.others.some(({ node, fit }) => fit && node !== self && !hasFailed(node))
   );
 }

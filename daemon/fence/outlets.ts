@@ -162,7 +162,7 @@ export const outletsNow = ({ devices, fencing }: NodeParts): DeviceFacts[] =>
       facts.trouble === undefined &&
       fencing.findings.failed().some((each) => each.node === node && isSame(each.outlet))
     )
-      return { ...answer, trouble: `it ${describeFailure(node)}`, isDoubted: true };
+      return { ...answer, trouble: `it ${describeFailure(node)}`, isDoubted: true, isStillTried: true };
     const known = facts.isDoubted ? answer : facts;
     // An answer from before the node's boot allows no proof (F11).
     return fencing.readings.lacks(node, { device: name, outlet }) ? { ...known, answeredAt: null } : known;

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { nodeId } from "../../consensus/core/types.ts";
 import {
   DEVICE_STALE_MS,
+  type DeviceFacts,
   failoverReadinessOf,
   type GroupFacts,
   type NodeFacts,
@@ -463,6 +464,18 @@ test("a device that fails here is certain to keep a group down only if the other
   );
   const peerOutlets = [{ from: gamma, name: "pdu", node: beta, level: 1, trouble: "no password" }];
   assert.match(failoverReadinessOf({ ...facts, peerOutlets }, NOW).sentence, /web stays down/);
+});
+
+test("a device that is still tried may keep a group down, and one that is not used does", () => {
+  const groups = [group(beta, [[gamma, ""]], { hard: true })];
+  const failed = { ...switches(beta), trouble: "beta ran on", isDoubted: true };
+  const sentenceWith = (...devices: DeviceFacts[]) =>
+    failoverReadinessOf({ ...THREE, groups, devices }, NOW).sentence;
+  assert.match(sentenceWith({ ...failed, isStillTried: true }), /web may stay down/);
+  assert.match(
+    sentenceWith({ ...failed, isStillTried: true }, { ...failed, name: "other" }),
+    /web stays down/,
+  );
 });
 
 test("K4: a voter that is heard and has no peer stream, as with a revoked key, does not count", () => {
