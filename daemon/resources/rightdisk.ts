@@ -111,9 +111,10 @@ export function judgeDisk(
   const other: ProbeFinding | null | undefined = isOldCopy
     ? { type: "unfit", why: describeOldCopy(spec.name, name) }
     : found && whyAnother(spec.name, name, found, around);
+  const chosen = keepsChoice ? choice : isOldCopy && survey.isRepaired && { name, ...found };
   const report =
-    keepsChoice && around.mayChoose
-      ? { ...choice, chosen: true as const }
+    chosen && around.mayChoose
+      ? { ...chosen, chosen: true as const }
       : found &&
         (known === undefined || other) && {
           name,

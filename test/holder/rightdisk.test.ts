@@ -101,6 +101,19 @@ test("X10: a node whose disk lacks the group's mount is unfit, until an operator
   assert.partialDeepStrictEqual(judge(copy, offer), { finding: null, keepsChoice: false });
 });
 
+test("X10: a disk that a node has seen repaired needs no operator", () => {
+  const { there, judge } = withDisk();
+  const disk = (mounts: string) => ({ fileSystem: "ext4 1111", medium: "", mounts });
+  there(disk("1700 3 9 1600"), true);
+  const old = { found: disk("0 0 2 1800"), isOldCopy: true } as const;
+  there(judge(old).report!);
+  assert.equal(judge(old).finding?.type, "unfit");
+  const repaired = { ...old, isRepaired: true } as const;
+  const { chosen, ...report } = judge(repaired).report!;
+  there(report, chosen);
+  assert.equal(judge(repaired).finding, null);
+});
+
 test("X10: each holder renews the record of the last mount", () => {
   const { world, here, there, judge } = withDisk();
   const first = { fileSystem: "ext4 1111", medium: "", mounts: "1700 1 9" };

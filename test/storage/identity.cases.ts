@@ -6,6 +6,7 @@ import { existsSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
 import { type TestContext, test } from "node:test";
 import { lacksMount } from "../../consensus/ledger/knowndisks.ts";
+import type { DiskIdentity } from "../../consensus/ledger/types.ts";
 import { cgroupMount } from "../../services/agents/cgroup.ts";
 import { ambiguityOf } from "../../services/agents/storage/identity.ts";
 import { listMounts } from "../../services/agents/storage/mounts.ts";
@@ -64,6 +65,22 @@ test("X10: a copy from before the group's mount is not the group's disk", async 
   await stop(member);
   await sh(`tune2fs -C 0 ${device}; e2fsck -fp ${device}`);
   assert.equal(await isOld(), undefined);
+});
+
+test("X10: a check that sets the last mount back is told from a copy, and from a check of one", async () => {
+  const device = await newDisk("repaired");
+  const member = memberOn("repaired.data", device);
+  const look = async (known: DiskIdentity) => {
+    const { isOldCopy, isRepaired } = await runner.survey(member, { sought: [known], isKnown: true });
+    return { isOldCopy, isRepaired };
+  };
+  await start(member);
+  await stop(member);
+  const known = await identityIn(member);
+  await sh(`E2FSCK_TIME=$(($(date +%s) - 120)) e2fsck -fy ${device} || [ $? = 1 ]`);
+  assert.deepEqual(await look(known), { isOldCopy: true, isRepaired: true });
+  const mountedSince = { ...known, mounts: known.mounts!.replace(/^\d+/, (time) => `${Number(time) + 60}`) };
+  assert.deepEqual(await look(mountedSince), { isOldCopy: true, isRepaired: undefined });
 });
 
 for (const [type, skip] of [

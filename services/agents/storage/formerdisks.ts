@@ -23,7 +23,7 @@ interface Seen extends Disk {
 }
 
 /** A partition has that of its disk. Empty before Linux 5.15, and for a disk that is gone. */
-const sequenceOf = ({ number }: Disk): string =>
+export const sequenceOf = ({ number }: Disk): string =>
   textOf(`/sys/dev/block/${number}/diskseq`) || textOf(`/sys/dev/block/${number}/../diskseq`);
 
 const isStillThere = (seen: Seen): boolean =>

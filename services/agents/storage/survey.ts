@@ -12,6 +12,7 @@ import {
   lacksMount,
   mountedNameOf,
   mountOf,
+  wasChecked,
 } from "../../disknames.ts";
 import type { ResourceSpec } from "../../port.ts";
 import { groupOf } from "../files.ts";
@@ -24,7 +25,7 @@ import { activeVolume } from "./activevolumes.ts";
 import { ruleOutMountsById } from "./bootmounts.ts";
 import { findSource, isOf, knownDisk, mountPointOf } from "./disks.ts";
 import { isContainer, usersOfBlocks, usersOfDisks } from "./diskusers.ts";
-import { formerDisks } from "./formerdisks.ts";
+import { formerDisks, sequenceOf } from "./formerdisks.ts";
 import { identityOf, inspect, isSurelyNoneOf } from "./identity.ts";
 import { activeLayerOf } from "./layers.ts";
 import { devicesWithin, extentOf, extentOfMedium, isInFile, mediumOf } from "./media.ts";
@@ -49,6 +50,8 @@ export interface Survey {
   readonly isMounted?: true;
   /** It lacks a mount that a sought disk had before this look. */
   readonly isOldCopy?: true;
+  /** It has had that mount, and e2fsck has taken the trace away. */
+  readonly isRepaired?: true;
   /** Those of the group's mounted Btrfs, which can change under its holder. */
   readonly parts?: readonly string[];
   /** What the group's mount has written to a known disk. */
@@ -70,10 +73,16 @@ export interface Survey {
 /** A node that has lost its paths to a disk must not hold up a takeover by another. */
 const READ_MS: Millis = 5000;
 
+/** The last reading by a member's name that was no old copy. `attachment` changes when another disk takes the place. */
+interface Reading {
+  readonly attachment: string;
+  readonly found: DiskIdentity;
+}
+
 export function createSurveyor(deps: OperationDeps) {
-  const [turns, mountsRead] = [new Queues(), new Map<string, string>()];
+  const [turns, mountsRead, readings] = [new Queues(), new Map<string, string>(), new Map<string, Reading>()];
   return (spec: ResourceSpec, request: SurveyRequest): Promise<Survey> =>
-    turns.inTurn(spec.name, () => survey(deps, spec, request, mountsRead));
+    turns.inTurn(spec.name, () => survey(deps, spec, request, mountsRead, readings));
 }
 
 /** `mountsRead`: by member, what has been read since its start. */
@@ -82,6 +91,7 @@ async function survey(
   spec: ResourceSpec,
   { sought, isKnown, isWitness }: SurveyRequest,
   mountsRead: Map<string, string>,
+  readings: Map<string, Reading>,
 ): Promise<Survey> {
   const name = mountedNameOf(spec);
   const isStarted = () =>
@@ -108,7 +118,7 @@ async function survey(
     }).catch((error): Survey => (sought.some(isAttached) ? { doubt: messageOf(error) } : {}));
   const wasStarted = isStarted();
   const look = () =>
-    step("read", READ_MS, (operation) => read(spec, wasStarted, sought, operation)).catch(
+    step("read", READ_MS, (operation) => read(spec, wasStarted, sought, readings, operation)).catch(
       (error): Survey => ({ hangs: messageOf(error) }),
     );
   if (!wasStarted) mountsRead.delete(spec.name);
@@ -159,6 +169,7 @@ async function read(
   spec: ResourceSpec,
   isStarted: boolean,
   sought: readonly DiskIdentity[],
+  readings: Map<string, Reading>,
   { run }: Operation,
 ): Promise<Survey> {
   const source = await findSource(mountedNameOf(spec), run);
@@ -167,9 +178,15 @@ async function read(
   const isMounted = listMounts().some((mount) => mount.at === at && (disk === null || isOf(disk, mount)));
   const { found, ambiguity } = (await inspect(spec, source, sought, run, { isMounted })) ?? {};
   const activeLayer = disk === null || isStarted ? null : activeLayerOf(disk.number);
+  const isOld = (seen: DiskIdentity): boolean => sought.some((each) => lacksMount(seen, each));
+  const attachment = disk !== null && sequenceOf(disk) && `${disk.number} ${sequenceOf(disk)}`;
+  const before = readings.get(spec.name);
+  if (attachment && found?.mounts && !isOld(found)) readings.set(spec.name, { attachment, found });
+  const isRepaired =
+    found && before?.attachment === attachment && !isOld(before.found) && wasChecked(found, before.found);
   return {
     ...(found && { found, ...(isMounted && { isMounted }) }),
-    ...(found && sought.some((each) => lacksMount(found, each)) && { isOldCopy: true }),
+    ...(found && isOld(found) && { isOldCopy: true, ...(isRepaired && { isRepaired }) }),
     ...(activeLayer && { activeLayer }),
     ...(ambiguity && !isStarted && { ambiguity }),
   };
