@@ -559,6 +559,7 @@ test("a bind mount can put one file over another", async () => {
     await sh(before);
     await start(member);
     assert.equal(await sh("cat one.conf"), "shared\n");
+    await assert.rejects(sh("umount one.conf"), /busy/);
     await stop(member);
   }
   assert.equal(await sh("cat one.conf"), "own\n");

@@ -12,8 +12,9 @@ import { hasLostMount, noteOf } from "./ownmount.ts";
 
 /** As `fuser` and `lsof` show it. */
 const NAME = "leasehold-mount";
-/** The mount of a single file is no place to stay in. */
-const PIN = `chdir($ARGV[0]) && open(my $members, ">", "$ARGV[1]/cgroup.procs") or exit; $0 = "${NAME}";
+/** O_PATH also holds a single file, and a folder that an NFS server closes to root. */
+const PIN = `my ($O_PATH, $place) = 010000000; chdir($ARGV[0]) or sysopen($place, $ARGV[0], $O_PATH) or exit;
+open(my $members, ">", "$ARGV[1]/cgroup.procs") or exit; $0 = "${NAME}";
 if (my $pid = fork() // exit) { syswrite($members, $pid); exit }
 close($_) for *STDIN, *STDOUT, *STDERR, $members; sleep`;
 const LOOK_MS = 2;
