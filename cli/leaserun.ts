@@ -290,17 +290,12 @@ export async function supervise(
       codeIfCut = EXIT.refused;
       warn(`${UP_REFUSED}. It was told to stop; "compose down" removes what it has made`);
     },
-    onMounted: (at) => {
-      expectServer();
+    onMounted: (at) =>
       warn(
-        `the job seems to have mounted a disk at ${at}, which is unmounted only if the job fails or is cut short. ` +
-          "If other machines reach that disk, give it to a group with a `filesystem` member: a lease cannot fence",
-      );
-    },
-    onBusy: (places) => {
-      stopForwarding();
-      say("waiting", `the job's mount at ${places} is busy; ${name} is not released until it is unmounted`);
-    },
+        `the job seems to have mounted a disk at ${at}, and a mount outlasts the lease. If other machines reach ` +
+          "that disk, give it to a group with a `filesystem` member. To end a job's mounts with it, begin its " +
+          "command with: unshare --mount --propagation slave",
+      ),
     onLeftovers: (names) => {
       leftovers = names;
       // A signal ends a script at once, while its worker still cleans up.

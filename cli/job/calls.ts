@@ -27,7 +27,7 @@ sub is_readable_before_call {
   vec($set, fileno($_), 1) = 1 for $handle, $openings || ();
   return 0 if select($set, undef, undef, $seconds) <= 0;
   my $has_news = $openings && vec($set, fileno($openings), 1) && sysread($openings, my $events, 4096);
-  if ($has_news) { $alert_until = now() + ${ALERT_MS}; expect_mounts() }
+  $alert_until = now() + ${ALERT_MS} if $has_news;
   return vec($set, fileno($handle), 1);
 }
 sub is_descendant {

@@ -7,7 +7,6 @@
  *                     until TIME        the answer to `now`
  *                     unit WORDS        a unit that the job's start has brought up
  *                     sentinel PID      kill this process when nothing of the job is left
- *                     signalled         the job has got a signal, so its exit code tells nothing
  *                     finish            kill the job, and go on asking while systemd ends its part
  *   from the guard    now TIME          its clock, in milliseconds
  *                     started PID [LIMIT SLACK]
@@ -20,8 +19,7 @@
  *                     cancelled UNIT    the guard has cancelled this server's start
  *                     unguarded PROGRAM a client waits for work that the guard cannot end
  *                     refused           the guard has told a `compose up` to stop
- *                     mounted PATH      the job has mounted a disk, so the guard kills earlier
- *                     busy PATH...      the job is dead, and these mounts of it cannot be unmounted yet
+ *                     mounted PATH      the job has mounted a disk, which outlasts it
  *                     exited NAME...    the command has exited, and these processes run on
  *                     survivors PID...  processes or units that SIGKILL has not ended; none for a container
  *                     ended CODE LATE   nothing is left; LATE is 1 after a kill at the deadline
@@ -69,7 +67,6 @@ export interface JobRequest {
   onUnguarded?(program: string): void;
   onRefused?(): void;
   onMounted?(at: string): void;
-  onBusy?(places: string): void;
 }
 
 export interface JobEnd {
@@ -193,7 +190,6 @@ async function attend(
     onUnguarded,
     onRefused,
     onMounted,
-    onBusy,
   }: JobRequest,
   killed: AbortSignal,
   onStarted: (send: (signal: NodeJS.Signals, isForced: boolean) => void) => void,
@@ -244,17 +240,15 @@ async function attend(
     if (type === "unguarded") onUnguarded?.(rest[0]!);
     if (type === "refused") onRefused?.();
     if (type === "mounted") onMounted?.(rest.join(" "));
-    if (type === "busy") onBusy?.(rest.join(" "));
     if (type === "exited") onLeftovers(rest);
     if (type === "survivors") onSurvivors(rest.join(", "));
     if (type === "started") {
       const [started, limit, slack] = rest;
       pid = Number(started);
       if (limit && slack) tag = { limit, slack, variables };
-      onStarted((signal, isForced) => {
-        order("signalled");
-        if (signals.writable) signals.write(`${signal} ${pid} ${Number(isForced)}\n`);
-      });
+      onStarted(
+        (signal, isForced) => signals.writable && signals.write(`${signal} ${pid} ${Number(isForced)}\n`),
+      );
     }
     if (type === "ended") {
       outcome.end = { code: Number(rest[0]), atDeadline: rest[1] === "1" };

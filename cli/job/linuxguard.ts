@@ -179,7 +179,7 @@ sub end_job {
     report('survivors', @units) if ++$tries == 3;
     sleep(1) if $tries > 1;
   }
-  unmount_all();
+  notice_mounts();
   lift_barriers();
   end_restarted_podmans();
   secure_podmans();
@@ -228,12 +228,7 @@ if ($guard) {
 close($signals);
 adopt_orphans();
 my ($input, $deadline, $is_asking, $ask_at, $is_ordered, $is_closed, $is_throttled, @words) = ('', 0, 0, 0, 0);
-sub kill_at {
-  return $deadline - (has_containers() || has_units() || $is_throttled || $mounts_disk ? $ENV{EARLIER} : 0);
-}
-my $was_signalled;
-sub is_unattended { return $is_closed }
-sub is_cut_short { return $was_signalled || $code ne '0' }
+sub kill_at { return $deadline - (has_containers() || has_units() || $is_throttled ? $ENV{EARLIER} : 0) }
 sub listen_until {
   send_reports();
   if (!$is_asking && now() >= $ask_at) { $is_asking = 1; report('now', int(now())) }
@@ -248,7 +243,6 @@ sub listen_until {
     adopt_unit(split(' ', $rest)) if $order eq 'unit';
     $sentinel = $rest if $order eq 'sentinel';
     $is_ordered = 1 if $order eq 'finish';
-    $was_signalled = 1 if $order eq 'signalled';
     next if $order ne 'until';
     $deadline = $rest if $rest > $deadline;
     my $pause = (kill_at() - now()) / 8;
@@ -307,7 +301,6 @@ sub notice_crowd {
   report('throttled');
 }
 watch_for_calls();
-follow_mounts();
 syswrite($opener, '.');
 # The kernel cuts a name at 15 characters.
 sub name_of {
@@ -324,11 +317,11 @@ sub names_of_children {
 my ($young_until, $is_running, $has_exited, $look_at) = now() + 100;
 while (($is_running = reap() || find_orphans() || start_stand_in($orders)) && !$is_ordered && now() < kill_at()) {
   my $is_young = now() < $young_until && !has_units();
-  if (is_alert()) { look_at_newest(); follow_mounts() if %words_of_call }
+  look_at_newest() if is_alert();
   if ($is_young || now() >= $look_at) {
     my $began = now();
     notice_crowd();
-    follow_mounts();
+    notice_mounts();
     look_at_clients(kill_at());
     look_at_newest() if unconfirmed_runs();
     send_scout($orders) if has_units();

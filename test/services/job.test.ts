@@ -144,11 +144,7 @@ for (const [machine, before] of Object.entries(MACHINES)) {
 }
 
 /** It has had the other disk too, and prepares a chroot. */
-const MOUNTS =
-  "mount other.img other; sleep 0.2; umount other; " +
-  "mount --source=own.img --target=own/; mkdir -p own/tmp; mount -t tmpfs none own/tmp; echo ready >&2";
-
-test("G13: a disk that a failed job has mounted is unmounted, and no other", {
+test("G13: a job's mount gets a warning and stays, unless the job has mounts of its own", {
   skip: !isRoot && "needs root",
 }, async (t) => {
   // A disk that is mounted on the machine itself would hold back the groups of every lab (X12).
@@ -159,30 +155,24 @@ test("G13: a disk that a failed job has mounted is unmounted, and no other", {
   const sh = (script: string) =>
     promisify(execFile)(inside[0]!, [...inside.slice(1), "sh", "-ec", `cd ${top}; ${script}`]);
   const table = () => readFileSync(`/proc/${apart.pid}/mounts`, "utf8");
-  const mounted = () => ["own", "other"].filter((at) => table().includes(`${top}/${at} `));
-  await sh("for each in own other; do mkdir $each; truncate -s 8M $each.img; mkfs.ext4 -q $each.img; done");
-  for (const end of ["exit", "SIGKILL"] as const) {
-    const { child, said, exit } = lease(`mounts-${end}`, `cd ${top}; ${MOUNTS}; cd own; read line`, inside);
-    await until("its warning", () => /have mounted a disk/.test(said()) && /ready/.test(said()));
-    await sh("mount other.img other");
-    if (end === "exit") child.stdin.end();
-    else child.kill(end);
-    await exit;
-    if (end !== "exit") await until("the unmount", () => !mounted().includes("own"));
-    assert.deepEqual(mounted(), ["other"]);
-    await sh("umount other");
-  }
-  assert.equal(await lease("mounts-stays", `cd ${top}; mount other.img other`, inside).exit, 0);
-  assert.deepEqual(mounted(), ["other"], "a job that succeeds may share its mount with others");
-  await sh("umount other");
-  const { child, said } = lease("mounts-busy", `cd ${top}; ${MOUNTS}; read line`, inside);
-  await until("its mount", () => /ready/.test(said()));
-  const shell = spawn("sleep", ["60"], { cwd: `/proc/${apart.pid}/root${top}/own` });
-  started.push(shell);
-  child.kill("SIGKILL");
-  await until("a disk at rest", () => table().includes(`${top}/own ext4 ro,`));
-  shell.kill();
-  await until("the unmount", () => mounted().length === 0);
+  await sh("mkdir own; truncate -s 8M own.img; mkfs.ext4 -q own.img");
+  const mounts = `cd ${top}; mount own.img own; echo ready >&2; read line`;
+  const shared = lease("mounts-shared", mounts, inside);
+  await until("its warning", () => /have mounted a disk.*unshare --mount/.test(shared.said()));
+  shared.child.stdin.end();
+  assert.equal(await shared.exit, 1);
+  assert.ok(table().includes(`${top}/own ext4 rw,`), "another program may rely on it");
+  await sh("umount own");
+
+  const own = lease("mounts-own", `exec unshare --mount --propagation slave sh -ec '${mounts}'`, inside);
+  await until("its mount", () => /ready/.test(own.said()));
+  const device = (await sh("losetup --noheadings --output NAME --associated own.img")).stdout.trim();
+  const isMounted = () => existsSync(device.replace("/dev", "/sys/fs/ext4"));
+  assert.ok(isMounted());
+  own.child.stdin.end();
+  await own.exit;
+  assert.ok(!isMounted());
+  assert.doesNotMatch(own.said(), /have mounted/);
 });
 
 test("a lease is released although the terminal is gone", async () => {
