@@ -1,12 +1,12 @@
 /** Replaces a key and its certificate in their directory, so that a power cut leaves a matching pair. */
 import { X509Certificate } from "node:crypto";
-import { chmodSync, closeSync, existsSync, fsyncSync, openSync, renameSync, rmSync, statSync } from "node:fs";
+import { closeSync, existsSync, fsyncSync, openSync, renameSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { LeaseholdError } from "../errors.ts";
 import { type Authority, type CertifiedKey, makeNodeCertificate } from "./authority.ts";
 import { loadClientIdentity } from "./identity.ts";
 import { hasAuthority } from "./issuing.ts";
-import { loadPublicFile, writePublicFile, writeSecretFile } from "./secrets.ts";
+import { copyAccess, loadPublicFile, writePublicFile, writeSecretFile } from "./secrets.ts";
 
 export const YEAR_MS = 365 * 24 * 3_600_000;
 /** Of a certificate that renews itself. */
@@ -40,8 +40,9 @@ export function replaceKey(dir: string, { key, certificate }: CertifiedKey): voi
   durably(dir, () => rmSync(join(dir, "node.crt.new"), { force: true }));
   rmSync(join(dir, "node.key.new"), { force: true });
   durably(dir, () => writeSecretFile(join(dir, "node.key.new"), key, owner));
-  // Root has handed it to a group.
-  if (owner.uid === 0 && (owner.mode & 0o077) === 0o040) chmodSync(join(dir, "node.key.new"), 0o640);
+  // Root has handed it to a group, or to a user by an ACL.
+  if (owner.uid === 0 && (owner.mode & 0o077) === 0o040)
+    copyAccess(join(dir, "node.key"), join(dir, "node.key.new"));
   durably(dir, () => writePublicFile(join(dir, "node.crt.new"), certificate, owner));
   durably(dir, () => renameSync(join(dir, "node.key.new"), join(dir, "node.key")));
   finishReplacement(dir);

@@ -1,7 +1,10 @@
 /** Reads and writes secret files. A secret that other users can access is refused. */
+import { spawnSync } from "node:child_process";
 import {
   chmodSync,
   closeSync,
+  constants,
+  fchmodSync,
   fchownSync,
   fstatSync,
   fsyncSync,
@@ -54,11 +57,24 @@ function writeNewFile(path: string, text: string, mode: number, owner?: Owner): 
   }
   try {
     if (owner !== undefined && process.geteuid?.() === 0) fchownSync(file, owner.uid, owner.gid);
+    // Whatever the umask: the directory says who may read a certificate.
+    fchmodSync(file, mode);
     writeSync(file, text);
     fsyncSync(file);
   } finally {
     closeSync(file);
   }
+}
+
+/** The mask of an ACL shows as the bits of the group, so the mode alone would give the group what one user had. */
+export function copyAccess(from: string, to: string): void {
+  const files = [openSync(from, "r"), openSync(to, constants.O_WRONLY | constants.O_NOFOLLOW)];
+  const { status } = spawnSync("cp", ["--attributes-only", "--preserve=mode", "/dev/fd/3", "/dev/fd/4"], {
+    stdio: ["ignore", "ignore", "ignore", ...files],
+  });
+  for (const file of files) closeSync(file);
+  if (status !== 0)
+    throw new LeaseholdError("certificate", `cp cannot copy the permissions of ${from}; give it mode 0600`);
 }
 
 /**

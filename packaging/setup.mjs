@@ -75,6 +75,7 @@ const TEST_PROGRAMS = {
   pg_virtualenv: "postgresql",
   "systemd-nspawn": "systemd-container",
   pkill: "procps",
+  setfacl: "acl",
 };
 
 function say(text) {

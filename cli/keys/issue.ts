@@ -9,7 +9,7 @@ import { A_NAME, NAME } from "../../configuration/fieldreader.ts";
 import { readSettings } from "../../configuration/node.ts";
 import { LeaseholdError } from "../../errors.ts";
 import { type Authority, type CertifiedKey, makeClientCertificate } from "../../identity/authority.ts";
-import { writeIdentity, writeRevokedNodes } from "../../identity/identity.ts";
+import { describeKey, writeIdentity, writeRevokedNodes } from "../../identity/identity.ts";
 import { free, hasAuthority, issueNode, openIssuer } from "../../identity/issuing.ts";
 import { expiryOf, renewNode, replaceKey } from "../../identity/renewal.ts";
 import { loadPublicFile } from "../../identity/secrets.ts";
@@ -104,19 +104,27 @@ async function register(
   return revoked;
 }
 
+/** The renewal may take its rights from this, and the key's user may have put any certificate there. */
+function certificateOf(name: string, directory: string, authority: Authority): X509Certificate {
+  const { role, certificate } = describeKey(directory);
+  const old = new X509Certificate(certificate);
+  const isOurs =
+    loadPublicFile(join(directory, "ca.crt")).trim() === authority.certificate.trim() &&
+    old.verify(new X509Certificate(authority.certificate).publicKey);
+  if (!isOurs) throw invalid(`${directory} belongs to another cluster; choose another --out`);
+  if (role.type !== "client" || role.name !== name)
+    throw invalid(`${directory} has the certificate of another key than ${name}; choose another --out`);
+  return old;
+}
+
 /** A client gets a second key with the same rights, so that it can switch without a gap. */
 export async function renewKey(name: string | undefined, options: IssueOptions): Promise<void> {
   const { authority, online } = findAuthority(options);
   if (name === undefined) return renewOwnKey(authority, options);
   const directory = resolve(options.out, `client-${name}`);
-  const textOf = (file: string): string => loadPublicFile(join(directory, file));
-  const old = existsSync(join(directory, "node.crt"))
-    ? { ca: textOf("ca.crt"), cert: textOf("node.crt") }
-    : null;
-  if (old !== null && old.ca.trim() !== authority.certificate.trim())
-    throw invalid(`${directory} belongs to another cluster; choose another --out`);
+  const old = existsSync(join(directory, "node.crt")) ? certificateOf(name, directory, authority) : null;
   const listed = online ? (await fetchKeys(options)).find((key) => key.name === name) : undefined;
-  const may = listed?.may ?? (old === null ? null : rightsIn(new X509Certificate(old.cert).subjectAltName));
+  const may = listed?.may ?? (old === null ? null : rightsIn(old.subjectAltName));
   if (may === null && existsSync(options.config) && readSettings(options.config).node === name)
     return renewOwnKey(authority, options);
   if (listed?.serials.length === 0) {
@@ -130,7 +138,7 @@ export async function renewKey(name: string | undefined, options: IssueOptions):
   const certified = await makeClientCertificate(authority, name, altNamesOf(checkRights(may)));
   // The list then shows that the new key has an older one (K8).
   if (online && listed === undefined && old !== null)
-    await register({ action: "renew", name, may }, { certificate: old.cert }, options);
+    await register({ action: "renew", name, may }, { certificate: old.toString() }, options);
   const revoked = online ? await register({ action: "renew", name, may }, certified, options) : null;
   if (old === null) writeIdentity(directory, { ca: authority.certificate, certified, heartbeatKeys: [] });
   else replaceKey(directory, certified);

@@ -1,7 +1,7 @@
 /** Making keys for a new cluster, and for later nodes and clients. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, before, test } from "node:test";
@@ -113,4 +113,17 @@ test("R8: init asks for --force for a watchdog, unless the machine is known to b
   const argv = ["init", "--cluster", "dogs.yaml", "--out", "dogs"];
   assert.match(run(argv, { PATH: folder }).err, /a pause of n1.*add --force/);
   assert.equal(run([...argv, "--force"]).code, 0);
+});
+
+test("a renewal takes no rights from a certificate that is not that key's", () => {
+  assert.equal(run(["keys", "add", "viewer", "--may", "look", "--out", out]).code, 0);
+  assert.equal(run(["init", "--cluster", cluster, "--out", "another"]).code, 0);
+  assert.equal(run(["keys", "add", "viewer", "--client", "--out", "another"]).code, 0);
+  for (const [source, why] of [
+    [join(folder, "another", "client-viewer"), /belongs to another cluster/],
+    [join(out, "client-admin"), /certificate of another key/],
+  ] as const) {
+    copyFileSync(join(source, "node.crt"), join(out, "client-viewer", "node.crt"));
+    assert.match(run(["keys", "renew", "viewer", "--out", out]).err, why);
+  }
 });

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { execFileSync, spawnSync } from "node:child_process";
 import { X509Certificate } from "node:crypto";
 import { chmodSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -217,11 +218,25 @@ test("its group can read that key after a renewal too", { skip: process.getuid?.
   writeIdentity(shared, { ca: authority.certificate, certified: await certify(), heartbeatKeys: [] });
   chmodSync(join(shared, "node.key"), 0o640);
   const renewed = await certify();
+  const umask = process.umask(0o077);
   replaceKey(shared, renewed);
+  process.umask(umask);
+  const key = join(shared, "node.key");
   assert.deepEqual(
-    [modeOf("shared", "node.key"), readFileSync(join(shared, "node.key"), "utf8")],
-    ["640", renewed.key],
+    [modeOf("shared", "node.key"), modeOf("shared", "node.crt"), readFileSync(key, "utf8")],
+    ["640", "644", renewed.key],
   );
+});
+
+const lacksAcls = process.getuid?.() !== 0 || spawnSync("setfacl", ["--version"]).status !== 0;
+
+test("a renewal does not give a group what an ACL gave one user", { skip: lacksAcls }, async () => {
+  const certify = () => makeNodeCertificate(authority, "n1", []);
+  const [shared, key] = [join(dir, "listed"), join(dir, "listed", "node.key")];
+  writeIdentity(shared, { ca: authority.certificate, certified: await certify(), heartbeatKeys: [] });
+  execFileSync("setfacl", ["--modify", "user:nobody:r", key]);
+  replaceKey(shared, await certify());
+  assert.match(execFileSync("getfacl", ["-p", key], { encoding: "utf8" }), /user:nobody:r--\ngroup::---/);
 });
 
 test("a key from systemd's LoadCredential= is accepted", { skip: process.getgid?.() !== 0 }, (t) => {
