@@ -154,7 +154,8 @@ test("R8: fence_gce needs a zone, and must not invent the status", async () => {
   const objections = (more: string) =>
     objectionsTo(specWith(`type: agent, agent: fence_gce${more}`), gce, ["1"]);
   assert.deepEqual(objections(", options: {zone: a}"), []);
-  assert.match(objections("")[0]?.text ?? "", /needs zone/);
+  for (const options of ["", ", options: {zone: 'a,b'}", ", options: {plugzonemap: '1:a'}"])
+    assert.match(objections(options)[0]?.text ?? "", /needs exactly one zone/);
   assert.match(
     objections(", options: {zone: a, baremetalsolution: true}")[0]?.text ?? "",
     /invent the status/,

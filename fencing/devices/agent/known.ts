@@ -26,7 +26,7 @@ export type Finding =
       readonly amendment?: Amendment;
       readonly settles?: true;
       readonly without?: { readonly option: string; readonly why: string };
-      readonly needs?: { readonly options: readonly string[]; readonly otherwise: string };
+      readonly needsOne?: { readonly option: string; readonly otherwise: string };
     }
   | { readonly type: "false"; readonly why: string; readonly instead?: string };
 
@@ -67,9 +67,9 @@ const ROWS: readonly (readonly [agents: string, finding: Finding])[] = [
     {
       type: "conditional",
       without: { option: "baremetalsolution", why: "makes the agent invent the status" },
-      needs: {
-        options: ["zone", "plugzonemap"],
-        otherwise: "switches the first instance of that name in any zone",
+      needsOne: {
+        option: "zone",
+        otherwise: "may switch an instance of that name in another zone",
       },
     },
   ],

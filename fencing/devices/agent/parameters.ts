@@ -148,11 +148,11 @@ export function objectionsTo(
       text: "makes some agents switch only the first outlet (R8); leave it out, and list each in the node's power",
     });
   const finding = KNOWN_AGENTS.get(metadata.name);
-  const needs = finding?.type === "conditional" ? finding.needs : undefined;
-  if (needs?.options.every((name) => !spec.options?.[name]))
+  const needs = finding?.type === "conditional" ? finding.needsOne : undefined;
+  if (needs && !/^[^,]+$/.test(spec.options?.[needs.option] ?? ""))
     found.push({
       field: ["options"],
-      text: `needs ${needs.options.join(" or ")}, or the agent ${needs.otherwise} (R8)`,
+      text: `needs exactly one ${needs.option}, or the agent ${needs.otherwise} (R8); write a device for each`,
     });
   const given = new Map<string, string>();
   for (const setting of settingsOf(spec, metadata)) {
