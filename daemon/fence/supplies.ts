@@ -61,7 +61,9 @@ export async function restoreSupplies(
     const isWrong = read.every(({ status }) => status === "off");
     if ((isWrong && wasHeard) || (hasLanded && outlets.every((outlet) => statusOf(outlet) === "on")))
       settled.add(key);
-    if (isWrong || off.length === 0 || !mayRestore(parts, node)) continue;
+    // A supply that was off before gives no proof, so only the next boot can.
+    const needsBoot = !wasHeard && outlets.length < level.length;
+    if ((isWrong && !needsBoot) || off.length === 0 || !mayRestore(parts, node)) continue;
     const { attempts } = await fencing.power(
       { node, action: "on", outlets: off, until: Number.MAX_SAFE_INTEGER },
       CAUSE,

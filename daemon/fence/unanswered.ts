@@ -3,6 +3,7 @@
 import { formatDuration } from "../../configuration/duration.ts";
 import type { NodeId } from "../../consensus/core/types.ts";
 import { awayAndUntested, SHOTS_FROM } from "../../consensus/ledger/shots.ts";
+import { newestOf } from "../../consensus/sessions/liveness.ts";
 import type { NodeParts } from "../parts.ts";
 import { isHeard } from "./outlets.ts";
 
@@ -35,9 +36,14 @@ export const keptOffWarnings = (parts: NodeParts): string[] =>
     .filter(([node, { staysOff }]) => staysOff && !isHeard(parts, node))
     .map(([node]) => {
       const until = `until: leasehold fence ${node} --on`;
-      const away = isAwaited(parts, node) ? awayAndUntested(parts.replica.ledger, node) : [];
+      const { ledger, liveness } = parts.replica;
+      const newest = newestOf(liveness, node) ?? 0;
+      const isProven = ledger.stops.some((stop) => stop.node === node && stop.incarnation >= newest);
+      const isOpen = isAwaited(parts, node);
+      if (isProven && !isOpen) return `an operator has switched ${node} off, and it stays off ${until}`;
+      const away = isOpen ? awayAndUntested(ledger, node) : [];
       return away.length === 0
-        ? `an operator has switched ${node} off, and it stays off ${until}`
+        ? `an operator has ordered ${node} off, and no proof shows that it is. Its outlets stay off ${until}`
         : `an operator has ordered ${node} off, but it may still run, because its outlets may feed ` +
             `${away.join(" or ")}. They stay off ${until}`;
     });

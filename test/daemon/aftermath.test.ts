@@ -32,6 +32,7 @@ import type { NodeParts } from "../../daemon/parts.ts";
 import type { OverdueOrder } from "../../fencing/devices/agent/parent.ts";
 import { bootId } from "../../services/agents/storage/kernelfiles.ts";
 import { until } from "../lab/shell.ts";
+import { startSwitch } from "../lab/switching.ts";
 import { alpha, beta, document, gamma } from "../ledger/world.ts";
 import { order, outlet, rack } from "./rack.ts";
 
@@ -365,6 +366,27 @@ test("F9: the next daemon gives a supply back that a failed shot has cut", async
     Object.assign(next, { now: () => later });
     assert.equal(await isOnAfter(null, "obeys"), true, "its other feed may be dead");
   }
+});
+
+test("F9: a supply comes back if the other was off before, so that the shot gave no proof", async (t) => {
+  const { state, ledger, boot } = await rack(t);
+  const folder = mkdtempSync(join(tmpdir(), "leasehold-supply-"));
+  const [idle, socket] = [{ device: "idle", outlet: "1" }, join(folder, "s")];
+  const stay = async () => {};
+  const other = await startSwitch(socket, { 1: alpha }, { isOn: () => false, powerCut: stay, powerOn: stay });
+  t.after(() => other.close().then(() => rmSync(folder, { recursive: true })));
+  const { nodes, devices: [device] = [] } = ledger.document!;
+  Object.assign(ledger.document!, {
+    nodes: nodes.map((node) => (node.name === alpha ? { ...node, power: [[outlet, idle]] } : node)),
+    devices: [device!, { ...device!, name: "idle", socket }],
+  });
+  const parts = boot();
+  await parts.fencing.findings.note(alpha, [idle], "off");
+  await parts.fencing.power({ ...order, outlets: [outlet, idle] });
+  assert.equal(state.isOn, false);
+  state.wallClock += 3 * reachOf(ledger, alpha);
+  await restoreSupplies(parts, -1, new Set());
+  assert.equal(state.isOn, true);
 });
 
 test("R8: a node that runs while its own outlet is off in a split gives up, and switches it on", async (t) => {

@@ -572,5 +572,9 @@ test("F3: a silent node is not called off while its outlets may feed another tha
   ledger.shots.set(alpha, { by: beta, id: "1", lasts: 1, staysOff: true, index: logIndex(1) });
   assert.match(keptOffWarnings(parts).join(), /but it may still run, because its outlets may feed .*gamma/);
   ledger.outlets = [recordOf(ledger.document, alpha, outlet, "proven")];
+  assert.match(keptOffWarnings(parts).join(), /^an operator has ordered alpha off, and no proof shows/);
+  Object.assign(parts.replica, { arbitration: { peer: alpha, phase: "solo" } });
+  assert.match(keptOffWarnings(parts).join(), /no proof shows/, "also if nothing waits for it");
+  Object.assign(ledger, { stops: [{ node: alpha, incarnation: Number.MAX_SAFE_INTEGER }] });
   assert.match(keptOffWarnings(parts).join(), /^an operator has switched alpha off/);
 });
