@@ -18,7 +18,6 @@ export {
   isWorldwide,
   isWrongFor,
   lacksMount,
-  wasChecked,
 } from "../consensus/ledger/knowndisks.ts";
 export { ANYWHERE } from "../consensus/ledger/ties.ts";
 export { type GroupName, groupName } from "../consensus/ledger/types.ts";

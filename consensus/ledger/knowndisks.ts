@@ -20,22 +20,14 @@ export const hasOtherPart = ({ parts: a = [] }: DiskIdentity, { parts: b = [] }:
 export const isWrongFor = (a: DiskIdentity, b: DiskIdentity): boolean =>
   isAnother(a, b) || hasOtherPart(a, b);
 
-const numbersOf = ({ mounts = "" }: DiskIdentity): number[] => mounts.split(" ").map(Number.parseFloat);
-
 /**
  * `later` was read after `earlier`, and lacks its last mount. So it is a copy, or was restored from one. A copy of an
  * ext4 that was mounted since has a later time, but may lack writes, or a mount that no e2fsck explains.
  */
 export function lacksMount(later: DiskIdentity, earlier: DiskIdentity): boolean {
-  const [now, then] = [later, earlier].map(numbersOf);
+  const [now, then] = [later, earlier].map(({ mounts = "" }) => mounts.split(" ").map(Number.parseFloat));
   const [age = 0, count = 0, written = 0, checked = 1] = now!.map((value, at) => value - then![at]!);
   return !isAnother(later, earlier) && (age < 0 || written < 0 || (age > 0 && count <= 0 && checked === 0));
-}
-
-/** Both were read from one device. e2fsck has been the last to write to it, and may have set any value back. */
-export function wasChecked(later: DiskIdentity, earlier: DiskIdentity): boolean {
-  const [[, count, , checked], [, , , checkedBefore]] = [numbersOf(later), numbersOf(earlier)];
-  return !isAnother(later, earlier) && count === 0 && checked !== checkedBefore;
 }
 
 export const identityIn = ({ fileSystem, medium, parts = [], mounts }: DiskIdentity) => ({

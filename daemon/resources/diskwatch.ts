@@ -40,12 +40,12 @@ export const watchDisks = (
   async look(group, spec) {
     if (!hasRounds(ledger, group) || diskNameOf(spec) === "") return { finding: null, report: null };
     const around = surroundingsOf(ledger, self, group, mountedNameOf(spec));
-    const { known, elsewhere, taken } = around;
+    const { known, elsewhere, taken, isDue = false } = around;
     // Another group's mount is no member of this one. The node that finds that disk under the name objects.
     const sought = (known ? [known] : elsewhere).filter(
       (disk) => !taken.some((each) => isIdentical(each, disk)),
     );
-    const seen = await survey(spec, { sought, isKnown: known !== undefined });
+    const seen = await survey(spec, { sought, isKnown: known !== undefined, isDue });
     const choice = choices.get("chosen", spec.name);
     const { finding, report, offer, keepsChoice } = judgeDisk(spec, seen, around, choice);
     if (choice !== null && !keepsChoice) choices.drop("chosen", spec.name);

@@ -111,7 +111,7 @@ export function judgeDisk(
   const other: ProbeFinding | null | undefined = isOldCopy
     ? { type: "unfit", why: describeOldCopy(spec.name, name) }
     : found && whyAnother(spec.name, name, found, around);
-  const chosen = keepsChoice ? choice : isOldCopy && survey.isRepaired && { name, ...found };
+  const chosen = keepsChoice ? choice : isOldCopy && survey.isSetBack && { name, ...found };
   const report =
     chosen && around.mayChoose
       ? { ...chosen, chosen: true as const }
@@ -155,11 +155,15 @@ function whyAnother(
       ? { type: "unfit", why: describeOtherDisk(member, name, found, known) }
       : null;
   const there = elsewhere.find((each) => isWrongFor(each, found));
-  if (there === undefined) return null;
+  const twin = elsewhere.find(({ mounts }) => mounts && found.mounts && mounts !== found.mounts);
+  const cause = there
+    ? `is ${describeDisk(found)} here, and ${describeDisk(there)} on ${there.node}; name the disk by ` +
+      "UUID= or /dev/disk/by-id"
+    : twin &&
+      `shows another last mount here than on ${twin.node}, so one may be a copy; attach the shared disk to both`;
+  if (cause === undefined) return null;
   // Nothing tells which of the two is meant.
-  const why =
-    `${name} is ${describeDisk(found)} here, and ${describeDisk(there)} on ${there.node}; name the disk by ` +
-    `UUID= or /dev/disk/by-id, or run on a node that has the right one: leasehold forget ${member}`;
+  const why = `${name} ${cause}, or run on a node that has the right one: leasehold forget ${member}`;
   return { type: "unclear", why };
 }
 

@@ -108,10 +108,21 @@ test("X10: a disk that a node has seen repaired needs no operator", () => {
   const old = { found: disk("0 0 2 1800"), isOldCopy: true } as const;
   there(judge(old).report!);
   assert.equal(judge(old).finding?.type, "unfit");
-  const repaired = { ...old, isRepaired: true } as const;
+  const repaired = { ...old, isSetBack: true } as const;
   const { chosen, ...report } = judge(repaired).report!;
   there(report, chosen);
   assert.equal(judge(repaired).finding, null);
+});
+
+test("X10: before the first mount, two nodes must read the same last mount", () => {
+  const { here, judge } = withDisk();
+  const disk = (mounts: string) => ({ fileSystem: "xfs 1111", medium: "", mounts });
+  here(disk("0"));
+  const { finding, offer } = judge({ found: disk("4294967298") });
+  assert.match(`${finding?.type}: ${finding?.why}`, /^unclear: .* one may be a copy/);
+  assert.equal(offer?.mounts, "4294967298");
+  here(disk("4294967298"));
+  assert.equal(judge({ found: disk("4294967298") }).finding, null);
 });
 
 test("X10: each holder renews the record of the last mount", () => {

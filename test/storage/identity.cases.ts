@@ -71,16 +71,44 @@ test("X10: a check that sets the last mount back is told from a copy, and from a
   const device = await newDisk("repaired");
   const member = memberOn("repaired.data", device);
   const look = async (known: DiskIdentity) => {
-    const { isOldCopy, isRepaired } = await runner.survey(member, { sought: [known], isKnown: true });
-    return { isOldCopy, isRepaired };
+    const { isOldCopy, isSetBack } = await runner.survey(member, { sought: [known], isKnown: true });
+    return { isOldCopy, isSetBack };
   };
   await start(member);
   await stop(member);
   const known = await identityIn(member);
   await sh(`E2FSCK_TIME=$(($(date +%s) - 120)) e2fsck -fy ${device} || [ $? = 1 ]`);
-  assert.deepEqual(await look(known), { isOldCopy: true, isRepaired: true });
+  assert.deepEqual(await look(known), { isOldCopy: true, isSetBack: true });
   const mountedSince = { ...known, mounts: known.mounts!.replace(/^\d+/, (time) => `${Number(time) + 60}`) };
-  assert.deepEqual(await look(mountedSince), { isOldCopy: true, isRepaired: undefined });
+  assert.deepEqual(await look(mountedSince), { isOldCopy: true, isSetBack: undefined });
+});
+
+test("X10: two subvolumes report one last mount, from after their starts", { skip: noBtrfs }, async () => {
+  await sh("truncate -s 300M pair.img; mkfs.btrfs -qK pair.img");
+  const device = await attach("pair.img");
+  const [one, two] = [memberOn("pair.one", device), memberOn("pair.two", device)];
+  const request = { sought: [await identityIn(one)], isKnown: true };
+  await start(one);
+  const early = await runner.survey(one, request);
+  await start(two);
+  const ofTwo = await runner.survey(two, { ...request, isDue: true });
+  const ofOne = await runner.survey(one, { ...request, isDue: true });
+  await stop(two);
+  await stop(one);
+  assert.equal(ofOne.mounts, ofTwo.mounts);
+  assert.ok(Number(ofOne.mounts) > Number(early.mounts));
+});
+
+test("X10: a half of a Btrfs mirror that lags is no copy", { skip: noBtrfs }, async () => {
+  await sh("truncate -s 300M half1.img half2.img; mkfs.btrfs -qK -d raid1 -m raid1 half1.img half2.img");
+  await sh("cp half1.img lagging.img");
+  const devices = [await attach("half1.img"), await attach("half2.img")];
+  const member = memberOn("half.data", devices[0]!, `device=${devices[1]}`);
+  await start(member);
+  await stop(member);
+  const known = await identityIn(member);
+  await sh(`dd if=lagging.img of=${devices[0]} bs=1M count=1 conv=fsync status=none`);
+  assert.equal((await runner.survey(member, { sought: [known], isKnown: true })).isOldCopy, undefined);
 });
 
 for (const [type, skip] of [

@@ -94,7 +94,7 @@ test("X11: a search that hangs does not keep a keeper from a disk that arrives",
 
 test("X11: at boot, a keeper waits for a disk that is slower than udev allows", async (t) => {
   const device = await newDisk("slow");
-  withPrograms(t, "slow", { dd: 'sleep 11; exec /bin/dd "$@"' });
+  withPrograms(t, "slow", { blkid: 'sleep 11; exec /sbin/blkid "$@"' });
   const home = homeOf(`${node}/slow`);
   t.after(() => endKeepers(keepersIn(home)));
   const boot = new ReservedDisks({

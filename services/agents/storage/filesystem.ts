@@ -14,6 +14,7 @@ import {
 } from "../resources/agent.ts";
 import { isShuttingDown } from "../systemctl.ts";
 import { ruleOutOtherMounts } from "./bootmounts.ts";
+import { DIRECT_READ } from "./directread.ts";
 import { findSource, isNameOfContent, isOf, knownDisk, mountPointOf, namesDisk } from "./disks.ts";
 import {
   formerDisks,
@@ -57,7 +58,7 @@ die "$!$/" if !sysopen(my $file, $ARGV[0], $O_TMPFILE | O_WRONLY) && ($! == $EIO
 const EXAMINE = `
 set -e
 disk=$1 at=$2 file=$3 mode=$4
-[ -z "$disk" ] || dd if="$disk" of=/dev/null iflag=direct bs=4096 count=1 status=none
+[ -z "$disk" ] || ${DIRECT_READ} "$disk" 4096 >/dev/null
 [ ! -f "$at" ] || exit 0
 [ -d "$at/." ] || stat "$at/."
 [ -n "$disk" ] || stat -f "$at"

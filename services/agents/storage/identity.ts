@@ -14,18 +14,19 @@ import {
 import type { Resource, ResourceSpec } from "../../port.ts";
 import type { Operation, RunProgram } from "../resources/agent.ts";
 import { DiskChoices } from "../resources/diskchoices.ts";
+import { DIRECT_READ } from "./directread.ts";
 import type { Disk, Source } from "./disks.ts";
 import { USUAL_TYPES } from "./keeperscript.ts";
 import { namesIn } from "./kernelfiles.ts";
 import { devicesWithin, extentOf, extentOfFile, extentOfMedium, mediumOf } from "./media.ts";
 import { isBtrfs, mountedPartsOf, type Parts, partsOf } from "./parts.ts";
-import { copyOf } from "./signatures.ts";
+import { copyOf, devicesBeside } from "./signatures.ts";
 
 /** Prints `mounts` for each file system that the start of a disk could be. Zeros would pass for an old copy. */
 const MOUNTS = `read(STDIN, my $start, 69632) or exit 1; $start .= "\\0" x 69632;
-my ($cycle, $block, $time, $count, $checked, $low, $high, $generation) =
-  unpack(q(@240 N2 @1068 V @1076 v @1088 V @1400 V2 @65608 V), $start);
-printf("MOUNTS_xfs=%.0f$/MOUNTS_btrfs=%u$/", $cycle * 2**32 + $block, $generation);
+my ($cycle, $block, $time, $count, $checked, $low, $high, $generation, $devices) =
+  unpack(q(@240 N2 @1068 V @1076 v @1088 V @1400 V2 @65608 V @65672 V), $start);
+printf("MOUNTS_xfs=%.0f$/MOUNTS_btrfs=%u$/DEVICES_btrfs=%u$/", $cycle * 2**32 + $block, $generation, $devices);
 printf("MOUNTS_ext=%u %u %.0f %u$/", $time, $count, $low + $high * 2**32, $checked)`;
 
 /**
@@ -33,10 +34,9 @@ printf("MOUNTS_ext=%u %u %.0f %u$/", $time, $count, $low + $high * 2**32, $check
  * The cache may be older than another machine's mkfs. blkid answers 2 or 8 if it finds no signature, or several.
  */
 const READ = `
-[ ! -b "$1" ] || dd if="$1" of=/dev/null iflag=direct bs=4096 count=1 status=none || exit 1
+[ ! -b "$1" ] || ${DIRECT_READ} "$1" 4096 >/dev/null || exit 1
 [ ! -b "$1" ] || [ -n "$2" ] || blockdev --flushbufs "$1"
-[ ! -b "$1" ] || direct=iflag=direct
-dd if="$1" $direct bs=69632 count=1 status=none 2>/dev/null | perl -e '${MOUNTS}' || [ ! -b "$1" ] || exit 1
+${DIRECT_READ} "$1" 69632 2>/dev/null | perl -e '${MOUNTS}' || [ ! -b "$1" ] || exit 1
 blkid --probe --output export "$1"
 case $? in 0 | 2) exit 0 ;; 8) ;; *) exit 1 ;; esac
 for type in ${USUAL_TYPES}; do
@@ -59,7 +59,22 @@ async function read({ disk, image }: Source, run: RunProgram, isMounted: boolean
   return {
     found: { fileSystem: type && uuid ? `${type} ${uuid}` : "", medium, ...(mounts && { mounts }) },
     journal,
+    hasSeveralDevices: Number(valueFor(`DEVICES_${type}`)) > 1,
   };
+}
+
+/** A device of a mirrored Btrfs lags if it has been away. Its mount goes by the newest. */
+async function withNewestMount(
+  found: DiskIdentity,
+  { number }: Disk,
+  run: RunProgram,
+): Promise<DiskIdentity> {
+  const generations = [Number(found.mounts)];
+  for (const disk of (await devicesBeside(number, found.fileSystem)).found) {
+    const other = await identityOf({ disk, image: null }, run, { isMounted: true });
+    if (other?.fileSystem === found.fileSystem) generations.push(Number(other.mounts));
+  }
+  return { ...found, mounts: `${Math.max(...generations)}` };
 }
 
 /** Without its parts. Null if there is nothing to read, as with DRBD on a secondary. */
@@ -125,8 +140,10 @@ export async function inspect(
 ): Promise<{ readonly found: DiskIdentity; readonly ambiguity: string | null } | null> {
   const [{ disk }, signature] = [source, await read(source, run, isMounted)];
   if (signature === null) return null;
-  const { found, journal } = signature;
-  if (disk === null) return { found, ambiguity: null };
+  const { journal, hasSeveralDevices } = signature;
+  if (disk === null) return { found: signature.found, ambiguity: null };
+  const found =
+    hasSeveralDevices && !isMounted ? await withNewestMount(signature.found, disk, run) : signature.found;
   const [{ parts, ambiguity }, ofName]: [Parts, string | null] = await Promise.all([
     isMounted && isBtrfs(found.fileSystem)
       ? { parts: mountedPartsOf(found.fileSystem) }

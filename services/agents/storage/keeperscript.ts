@@ -1,6 +1,7 @@
 /** The program of the disk keeper (X11). It is written in Perl, like the guards. */
 import { FIXED_NAME } from "../../disknames.ts";
 import { PERL_CGROUPS, PERL_CLOCK, SYSTEM_CALLS } from "../perl.ts";
+import { DIRECT_READ } from "./directread.ts";
 
 export const TITLE = "leasehold-disk";
 /** If blkid finds several signatures, as when a file holds an image of ZFS, the first of these counts. */
@@ -159,7 +160,8 @@ sub may_be_path {
   return (grep { $_ } @verdicts) ? 1 : (grep { !defined } @verdicts) ? undef : 0;
 }
 # The direct read comes first, because a program that is killed in a cached read blocks every later open.
-my $READ = 'dd if="$0" of=/dev/null iflag=direct bs=4096 count=1 status=none || exit
+my $FIRST_BLOCK = q~${DIRECT_READ} "$0" 4096~;
+my $READ = $FIRST_BLOCK . ' >/dev/null || exit
 blkid -p -s UUID -o value "$0" || {
   [ $? = 8 ] && for type in ${USUAL_TYPES}; do blkid -p -n $type -s UUID -o value "$0" && exit; done
 }';
@@ -213,7 +215,7 @@ sub forget_former_copies {
 }
 # An external log has the UUID of its XFS, or the one that its ext4 names. Both superblocks say if there is one.
 sub log_of {
-  my $hex = said('sh', '-c', 'dd if="$0" iflag=direct bs=4096 count=1 status=none | od -An -v -tx1', $_[0]);
+  my $hex = said('sh', '-c', "$FIRST_BLOCK | od -An -v -tx1", $_[0]);
   my $head = pack('H*', $hex =~ s/\s//gr);
   return undef if length $head < 1248;
   my ($start, $journal) = (substr($head, 48, 8), substr($head, 1232, 16));

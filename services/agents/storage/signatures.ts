@@ -3,6 +3,7 @@ import { execFile } from "node:child_process";
 import { existsSync, readdirSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
+import { DIRECT_READ } from "./directread.ts";
 import { type Disk, devicesOf, knownDisk } from "./disks.ts";
 import { USUAL_TYPES } from "./keeperscript.ts";
 import { namesIn, realPathOf } from "./kernelfiles.ts";
@@ -14,7 +15,7 @@ const READ_MS: Millis = 30_000;
 const ALIKE_MS: Millis = 3000;
 const OTHER_MS: Millis = 1000;
 /** The direct read comes first, because a program that is killed in a cached read blocks every later open. */
-const READ = `[ -f "$0" ] || dd if="$0" of=/dev/null iflag=direct bs=4096 count=1 status=none || exit 1
+const READ = `[ -f "$0" ] || ${DIRECT_READ} "$0" 4096 >/dev/null || exit 1
 blkid --probe --output export "$0" || case $? in
   8) for type in ${USUAL_TYPES}; do blkid --probe --match-types $type --output export "$0" && exit; done; exit 2 ;;
   2) exit 2 ;;

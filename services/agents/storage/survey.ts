@@ -12,7 +12,6 @@ import {
   lacksMount,
   mountedNameOf,
   mountOf,
-  wasChecked,
 } from "../../disknames.ts";
 import type { ResourceSpec } from "../../port.ts";
 import { groupOf } from "../files.ts";
@@ -39,6 +38,8 @@ export interface SurveyRequest {
   readonly sought: readonly DiskIdentity[];
   /** The ledger knows the member's disk. */
   readonly isKnown: boolean;
+  /** The group runs here, so every start has marked its mount. */
+  readonly isDue?: boolean;
   /** Only mounts count, and only by the disk's id: this machine may export the disk, or have a snapshot mounted. */
   readonly isWitness?: true;
 }
@@ -50,8 +51,8 @@ export interface Survey {
   readonly isMounted?: true;
   /** It lacks a mount that a sought disk had before this look. */
   readonly isOldCopy?: true;
-  /** It has had that mount, and e2fsck has taken the trace away. */
-  readonly isRepaired?: true;
+  /** This very device has had that mount, so it is the disk, and something has set it back. */
+  readonly isSetBack?: true;
   /** Those of the group's mounted Btrfs, which can change under its holder. */
   readonly parts?: readonly string[];
   /** What the group's mount has written to a known disk. */
@@ -79,19 +80,25 @@ interface Reading {
   readonly found: DiskIdentity;
 }
 
-export function createSurveyor(deps: OperationDeps) {
-  const [turns, mountsRead, readings] = [new Queues(), new Map<string, string>(), new Map<string, Reading>()];
-  return (spec: ResourceSpec, request: SurveyRequest): Promise<Survey> =>
-    turns.inTurn(spec.name, () => survey(deps, spec, request, mountsRead, readings));
+interface Memory {
+  /** By member. */
+  readonly readings: Map<string, Reading>;
+  /** By name, since its first member's start. Subvolumes share one record, and would correct each other for ever. */
+  readonly mountsRead: Map<string, { readonly mounts: string; readonly isDue: boolean }>;
 }
 
-/** `mountsRead`: by member, what has been read since its start. */
+export function createSurveyor(deps: OperationDeps) {
+  const turns = new Queues();
+  const memory: Memory = { readings: new Map(), mountsRead: new Map() };
+  return (spec: ResourceSpec, request: SurveyRequest): Promise<Survey> =>
+    turns.inTurn(spec.name, () => survey(deps, spec, request, memory));
+}
+
 async function survey(
   deps: OperationDeps,
   spec: ResourceSpec,
-  { sought, isKnown, isWitness }: SurveyRequest,
-  mountsRead: Map<string, string>,
-  readings: Map<string, Reading>,
+  { sought, isKnown, isDue = false, isWitness }: SurveyRequest,
+  { readings, mountsRead }: Memory,
 ): Promise<Survey> {
   const name = mountedNameOf(spec);
   const isStarted = () =>
@@ -121,15 +128,17 @@ async function survey(
     step("read", READ_MS, (operation) => read(spec, wasStarted, sought, readings, operation)).catch(
       (error): Survey => ({ hangs: messageOf(error) }),
     );
-  if (!wasStarted) mountsRead.delete(spec.name);
+  if (!wasStarted) mountsRead.delete(name);
   else if (isKnown) {
-    // Only once, because an open device could make the stop of the member below it fail.
-    if (sought[0]?.mounts && !mountsRead.has(spec.name)) {
+    // Not at each look, because an open device could make the stop of the member below it fail.
+    const last = mountsRead.get(name);
+    if (sought[0]?.mounts && (last === undefined || (isDue && !last.isDue))) {
       const { found, isMounted } = await look();
-      if (isMounted && found?.mounts && !isAnother(found, sought[0])) mountsRead.set(spec.name, found.mounts);
+      if (isMounted && found?.mounts && !isAnother(found, sought[0]))
+        mountsRead.set(name, { mounts: found.mounts, isDue });
     }
     const parts = sought.flatMap(({ fileSystem }) => (isBtrfs(fileSystem) ? mountedPartsOf(fileSystem) : []));
-    const mounts = mountsRead.get(spec.name);
+    const mounts = mountsRead.get(name)?.mounts;
     return { ...(parts.length > 0 && { parts }), ...(mounts && { mounts }) };
   }
   const seen = await look();
@@ -182,11 +191,10 @@ async function read(
   const attachment = disk !== null && sequenceOf(disk) && `${disk.number} ${sequenceOf(disk)}`;
   const before = readings.get(spec.name);
   if (attachment && found?.mounts && !isOld(found)) readings.set(spec.name, { attachment, found });
-  const isRepaired =
-    found && before?.attachment === attachment && !isOld(before.found) && wasChecked(found, before.found);
+  const isSetBack = before?.attachment === attachment && !isOld(before.found);
   return {
     ...(found && { found, ...(isMounted && { isMounted }) }),
-    ...(found && isOld(found) && { isOldCopy: true, ...(isRepaired && { isRepaired }) }),
+    ...(found && isOld(found) && { isOldCopy: true, ...(isSetBack && { isSetBack }) }),
     ...(activeLayer && { activeLayer }),
     ...(ambiguity && !isStarted && { ambiguity }),
   };
