@@ -2,19 +2,21 @@
 import type { Millis } from "../consensus/core/types.ts";
 
 const UNITS = { ms: 1, s: 1_000, sec: 1_000, m: 60_000, min: 60_000, h: 3_600_000 } as const;
-const WHOLE = /^\d{1,9} ?(?:ms|s|sec|m|min|h)(?: ?\d{1,9} ?(?:ms|s|sec|m|min|h))*$/;
-const PART = /(\d+) ?([a-z]+)/g;
+/** A fraction has two digits at most, because many write a thousand as 1.000. */
+const ONE = String.raw`\d{1,9}(?: ?ms|(?:\.\d\d?)? ?(?:s|sec|m|min|h))`;
+const WHOLE = new RegExp(`^${ONE}(?: ?${ONE})*$`);
+const PART = /([\d.]+) ?([a-z]+)/g;
 
 /** The longest time a document may name, 24 h: fits every timer. */
 export const DURATION_MAX_MS: Millis = 24 * UNITS.h;
 
-/** Milliseconds, or null when it is neither whole milliseconds nor text such as 500ms, 10s, 5min, 1h 30m. */
+/** Milliseconds, or null when it is neither whole milliseconds nor text such as 500ms, 1.5s, 5min, 1h 30m. */
 export function parseDuration(value: unknown): Millis | null {
   if (typeof value === "number") return Number.isSafeInteger(value) && value >= 0 ? value : null;
   if (typeof value !== "string" || !WHOLE.test(value)) return null;
   let sum = 0;
   for (const [, count, unit] of value.matchAll(PART))
-    sum += Number(count) * UNITS[unit as keyof typeof UNITS];
+    sum += Math.round(Number(count) * UNITS[unit as keyof typeof UNITS]);
   return sum;
 }
 

@@ -138,6 +138,22 @@ test("a time is read back from its text", async () => {
     spelled.map(parseDuration),
     spelled.map(() => 300_000),
   );
-  for (const bad of ["", "10", "s", "1.5s", "-1s", "10  s", "10s ", "1d", 1.5, -1, Number.NaN, null, true])
+  assert.deepEqual(["1.5s", "0.07s", "1.5m 1s"].map(parseDuration), [1500, 70, 91_000]);
+  for (const bad of [
+    "",
+    "10",
+    "s",
+    "1.500s",
+    "1.5ms",
+    "-1s",
+    "10  s",
+    "10s ",
+    "1d",
+    1.5,
+    -1,
+    Number.NaN,
+    null,
+    true,
+  ])
     assert.equal(parseDuration(bad), null, String(bad));
 });
