@@ -205,7 +205,7 @@ export async function switchOff(switching: Switching, levels = switching.levels)
   const fail = async (why: string, advice = ""): Promise<never> => {
     // The operator is told that those outlets stay off, and may go to the machine.
     const keepsWish = switching.staysOff && !switching.isTest && leftOff.length > 0 && !isHeard(parts, node);
-    if (!keepsWish) await wish(false);
+    await (keepsWish ? keepOff(switching, true, true) : wish(false));
     if (switching.isTest) throw new Error(why);
     const isWished = wasWished || isConfirmedOff(parts.replica.ledger, node);
     const getsPower = !isWished && (!switching.staysOff || isHeard(parts, node));

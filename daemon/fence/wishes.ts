@@ -1,7 +1,6 @@
 /** The machines that an operator wants off, as this daemon has been told (F9). */
 import type { NodeId } from "../../consensus/core/types.ts";
 import { newestIncarnation } from "../../consensus/ledger/readings.ts";
-import { SHOTS_FROM } from "../../consensus/ledger/shots.ts";
 import type { Incarnation, Ledger } from "../../consensus/ledger/types.ts";
 import { NEVER_SEEN } from "../../fencing/types.ts";
 import { wishesIn } from "./journal.ts";
@@ -18,7 +17,7 @@ export interface Wishes {
   isKeptOff(node: NodeId): boolean;
 }
 
-/** Below level 4 the ledger has no record of a shot, so the journal keeps the wish. */
+/** The journal keeps a wish that the ledger cannot: below level 4, and in a pair without a majority. */
 export function keepWishes(
   deps: WishesDeps,
   write: (line: object) => Promise<void>,
@@ -40,7 +39,8 @@ export function keepWishes(
     async keepOff(node, holds, lasts = false) {
       told.set(node, holds);
       await recalled;
-      const offUpTo = lasts && (deps.ledger?.().level ?? 0) < SHOTS_FROM ? newestOf(node) : null;
+      const isRecorded = deps.ledger?.().shots.get(node)?.staysOff === true;
+      const offUpTo = lasts && !isRecorded ? newestOf(node) : null;
       if (offUpTo === (written.get(node) ?? null)) return;
       written.set(node, offUpTo);
       await write({ node, action: "status", offUpTo }).catch(() => {});

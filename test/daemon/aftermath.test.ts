@@ -434,9 +434,14 @@ test("a record of the journal is read although a power cut has torn the one befo
   assert.equal((await readJournal(file, "alpha"))[0]?.node, "beta");
 });
 
-test("F9: below level 4, an operator's --off binds the successor's next daemon, until --on or a boot", async (t) => {
-  for (const end of ["--on", "boot"]) {
-    const { state, boot } = await rack(t);
+test("F9: without a record, an operator's --off binds the successor's next daemon, until --on or a boot", async (t) => {
+  for (const [end, level] of [
+    ["--on", 3],
+    ["boot", 3],
+    ["--on", 4],
+  ] as const) {
+    const { state, ledger, boot } = await rack(t);
+    ledger.level = level;
     const { fencing } = boot();
     await fencing.power(order);
     await fencing.keepOff(alpha, () => true, true);
