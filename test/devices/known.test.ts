@@ -149,6 +149,15 @@ const metadataWith = (name: string, parameters: readonly string[]) =>
     <actions><action name="off"/><action name="status"/></actions></resource-agent>`);
 const specWith = (fields: string) => read(documentWith(fields)).document.devices![0] as RemoteDeviceSpec;
 
+test("R8: an agent that ignores the port takes only its usual one", async () => {
+  const eps = await metadataWith("fence_eps", ["plug", "ip", "ipport"]);
+  const objections = (more: string) =>
+    objectionsTo(specWith(`type: agent, agent: fence_eps, address: 10.0.0.9, ${more}`), eps, ["1"]);
+  assert.deepEqual(objections("port: 80"), []);
+  for (const more of ["port: 8080", "options: {ipport: 8080}"])
+    assert.match(objections(more)[0]?.text ?? "", /is ignored by fence_eps/);
+});
+
 test("R8: fence_gce needs a zone, and must not invent the status", async () => {
   const gce = await metadataWith("fence_gce", ["plug", "zone", "baremetalsolution"]);
   const objections = (more: string) =>

@@ -20,12 +20,14 @@ export type Amendment =
 export type Finding =
   /** It cuts the power, and reads only that as off. An amendment makes it work with more devices. */
   | { readonly type: "true"; readonly amendment?: Amendment }
-  /** It does so with the amendment, with `settle`, without that option, or with one of those. */
+  /** It does so with the amendment, with `settle`, without that option, or with one value of this. */
   | {
       readonly type: "conditional";
       readonly amendment?: Amendment;
       readonly settles?: true;
       readonly without?: { readonly option: string; readonly why: string };
+      /** It takes another, and goes to this one all the same. */
+      readonly onlyPort?: number;
       readonly needsOne?: { readonly option: string; readonly otherwise: string };
     }
   | { readonly type: "false"; readonly why: string; readonly instead?: string };
@@ -43,10 +45,10 @@ const refused = (why: string, instead?: string): Finding => ({
 const amended = (amendment: Amendment): Finding => ({ type: "conditional", amendment });
 
 const ROWS: readonly (readonly [agents: string, finding: Finding])[] = [
-  ["aliyun azure_arm bladecenter docker drac5 eps hds_cb hpblade", { type: "true" }],
+  ["aliyun azure_arm bladecenter docker drac5 hds_cb hpblade", { type: "true" }],
   ["ibm_powervs ibm_vpc ilo ilo2 ilo_moonshot ironic ldom netio openstack powerman", { type: "true" }],
   ["raritan rsa rsb xenapi", { type: "true" }],
-  ["amt_ws eaton_ssh epsr2 hetzner_cloud shelly_gen2", { type: "true" }],
+  ["amt_ws hetzner_cloud shelly_gen2", { type: "true" }],
   ["idrac ilo3 ilo4 ilo5 imm ipmilan ipmilanplus", { type: "true", amendment: "ipmi" }],
 
   ["alom", amended("alom")],
@@ -61,6 +63,8 @@ const ROWS: readonly (readonly [agents: string, finding: Finding])[] = [
   ["virsh", amended("virsh")],
   ["vmware_rest vmware_vcloud", amended("vmware")],
   ["wti", amended("wti")],
+  ["eaton_ssh", { type: "conditional", onlyPort: 22 }],
+  ["eps epsr2", { type: "conditional", onlyPort: 80 }],
   ["sbd", { type: "conditional", amendment: "sbd", settles: true }],
   [
     "gce",

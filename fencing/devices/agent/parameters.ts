@@ -154,6 +154,13 @@ export function objectionsTo(
       field: ["options"],
       text: `needs exactly one ${needs.option}, or the agent ${needs.otherwise} (R8); write a device for each`,
     });
+  const onlyPort = finding?.type === "conditional" ? finding.onlyPort : undefined;
+  for (const { field, name, value } of onlyPort ? settingsOf(spec, metadata) : [])
+    if (name === "ipport" && Number(value) !== onlyPort)
+      found.push({
+        field,
+        text: `is ignored by ${metadata.name}, which would switch the device at port ${onlyPort} (R8); use that port`,
+      });
   const given = new Map<string, string>();
   for (const setting of settingsOf(spec, metadata)) {
     const { field, name } = setting;
