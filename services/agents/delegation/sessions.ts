@@ -5,6 +5,7 @@ import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
 import { cgroupMount, isPopulated, processesIn } from "../cgroup.ts";
 import { cgroupOf, processOf } from "../resources/strays.ts";
+import { isPin } from "../storage/pin.ts";
 import { hasSystemd } from "../systemctl.ts";
 import { allScopes, canReadTags, memberOf, membersIn, scopesOfPodman } from "../tags.ts";
 import { loginFactOf } from "./launchers.ts";
@@ -107,7 +108,10 @@ export class SessionWatch {
   #readTag(watched: Watched): void {
     const { owner, untagged } = watched;
     if (owner.isAdopted || !canReadTags()) return;
-    const [pid] = owner.cgroups().flatMap(processesIn);
+    const pid = owner
+      .cgroups()
+      .flatMap(processesIn)
+      .find((each) => !isPin(each));
     watched.untagged = pid !== undefined && memberOf(this.#runtimeDirectory, pid) === null ? pid : undefined;
     if (untagged === undefined || untagged !== watched.untagged) return;
     watched.looks = Number.POSITIVE_INFINITY;

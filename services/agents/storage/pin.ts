@@ -20,8 +20,8 @@ close($_) for *STDIN, *STDOUT, *STDERR, $members; sleep`;
 const LOOK_MS = 2;
 const LOOKS = 500;
 
-const pinsOf = ({ cgroup }: Operation): number[] =>
-  processesIn(cgroup).filter((pid) => textOf(`/proc/${pid}/comm`).trim() === NAME);
+export const isPin = (pid: number): boolean => textOf(`/proc/${pid}/comm`) === NAME;
+const pinsOf = ({ cgroup }: Operation): number[] => processesIn(cgroup).filter(isPin);
 
 async function pin(at: string, operation: Operation): Promise<void> {
   if (pinsOf(operation).length === 0) await operation.run(["perl", "-e", PIN, at, operation.cgroup]);
