@@ -14,6 +14,12 @@ const OF_BMC = /fence_(ipmilan(plus)?|i?drac|ilo\d?(_ssh)?|imm|redfish|amt(_ws)?
 const hostOf = (address: string): string =>
   URL.canParse(`x://[${address}]`) ? new URL(`x://[${address}]`).hostname : address.toLowerCase();
 
+function choosesMachine([name, value]: readonly [string, string]): boolean {
+  if (name === "ssh_options") return /(^|\s)-[FJp]|proxy|hostname|port[= ]/i.test(value);
+  // The first unit is the default.
+  return name === "switch" ? Number(value) !== 1 : !MANNER.test(name);
+}
+
 /** What an outlet has in common with itself under another entry for its device. */
 export function physicalKeyOf({ devices = [] }: ClusterDocument, { device, outlet }: Outlet): string {
   const spec = devices.find(({ name }) => name === device);
@@ -21,7 +27,7 @@ export function physicalKeyOf({ devices = [] }: ClusterDocument, { device, outle
   const { type, agent = "", user, options = {} } = spec;
   const address = spec.address ?? options.ip ?? options.ipaddr;
   const port = String(spec.port ?? options.ipport ?? "").replace(USUAL_PORT, "");
-  const choices = Object.entries(options).filter(([name]) => !MANNER.test(name));
+  const choices = Object.entries(options).filter(choosesMachine);
   // A login may choose an account in a cloud, the domains of libvirt, or anything for a site's own agent.
   const isByLogin =
     address === undefined || /virsh$/.test(type + agent) || (agent !== "" && !IS_STOCK.test(agent));

@@ -7,6 +7,7 @@ import { checkApply, readFirstDocument } from "../../configuration/apply.ts";
 import { render } from "../../configuration/render.ts";
 import { parseYaml } from "../../configuration/yaml.ts";
 import { nodeId } from "../../consensus/core/types.ts";
+import { physicalKeyOf } from "../../consensus/ledger/copiedoutlets.ts";
 import { SHORT_FORMS } from "../../consensus/ledger/devices.ts";
 import { levelNeeded } from "../../consensus/ledger/levels.ts";
 import { type OutletRecord, recordOf } from "../../consensus/ledger/outlets.ts";
@@ -17,6 +18,7 @@ import { openDeviceOf } from "../../fencing/devices/open.ts";
 import { deviceFromWire, deviceToWire } from "../../proto/devices.ts";
 import { leasehold } from "../../proto/generated/leasehold.js";
 import { read } from "../configuration/complaints.ts";
+import { document } from "../ledger/world.ts";
 import { absence, vectorsFolder } from "../vectors/outside.ts";
 import { documentWith, passwordFile } from "./fixture.ts";
 
@@ -64,6 +66,24 @@ test("a copied line is refused in a first document, and its devices answer no re
   const nodes = first.nodes.map((node) => ({ ...node, power: [node.power?.flat() ?? []] }));
   const read = await openDeviceOf({ ...first, nodes }, first.devices![0]!).inspect("1", 10_000);
   assert.match(read.status === null ? read.trouble : "", /^it has the same outlet as e/);
+});
+
+test("an option for the way to talk does not make a copied line another device", () => {
+  const isCopy = (options: Record<string, string>): boolean => {
+    const pdu = { type: "apc", address: "10.0.0.9", bound: 1, timeout: 1 } as const;
+    const devices = [
+      { ...pdu, name: "d" },
+      { ...pdu, name: "e", options },
+    ];
+    const [d, e] = devices.map(({ name: device }) =>
+      physicalKeyOf(document({ devices }), { device, outlet: "1" }),
+    );
+    return d === e;
+  };
+  for (const name of ["stonith_status_sleep", "cmd_prompt", "ssh_options", "telnet_path", "switch"])
+    assert.ok(isCopy({ [name]: "1" }), name);
+  for (const options of [{ switch: "2" }, { target: "0x82" }, { api_path: "/b" }, { ssh_options: "-J gate" }])
+    assert.ok(!isCopy(options as Record<string, string>), JSON.stringify(options));
 });
 
 const TWO = ["{device: d, outlet: 1}", "{device: d, outlet: 2}"] as const;
