@@ -141,9 +141,13 @@ export const isMachinesOwn = (unit: string, state: UnitState): boolean =>
 
 /**
  * Leaves out members of groups, which have their own guard, and what may begin for another reason, unless the member
- * was seen to ask for it.
+ * was seen to ask for it, or it `isSuspect`.
  */
-export async function unitsBegunSince(before: UnitRuns, asked: readonly string[] = []): Promise<BegunUnit[]> {
+export async function unitsBegunSince(
+  before: UnitRuns,
+  asked: readonly string[] = [],
+  isSuspect: (state: UnitState) => boolean = () => false,
+): Promise<BegunUnit[]> {
   const begun = [...unitRuns()]
     .filter(([unit, run]) => before.get(unit) !== run && !isLogin(unit) && !hasOwnGuard(unit))
     .map(([unit]) => ({ unit, isRestart: before.has(unit), isTransient: isTransient(unit) }));
@@ -153,7 +157,11 @@ export async function unitsBegunSince(before: UnitRuns, asked: readonly string[]
     .map((each) => ({ ...each, state: states?.get(serviceOf(each.unit)) }))
     .filter(
       ({ unit, state }) =>
-        state === undefined || isTrigger(unit) || asked.includes(unit) || !beginsByItself(state),
+        state === undefined ||
+        isTrigger(unit) ||
+        asked.includes(unit) ||
+        isSuspect(state) ||
+        !beginsByItself(state),
     );
 }
 
@@ -215,6 +223,10 @@ export function isDisabled({ file, isSites, wantedBy, triggers, type, cgroup }: 
     (isSites === true && file !== "enabled" && isServer && wantedBy.length + triggers.length === 0)
   );
 }
+
+/** A script can start such a server without any call, by writing a file. */
+export const isServerOfPath = ({ type, triggers }: UnitState): boolean =>
+  type !== "oneshot" && triggers.some((each) => each.endsWith(".path"));
 
 const beginsByItself = ({ type, triggers, restarts = 0 }: UnitState): boolean =>
   type === "dbus" || restarts > 0 || triggers.some((each) => !each.endsWith(".socket"));

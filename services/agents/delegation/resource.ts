@@ -19,6 +19,7 @@ import { needsOf, servicesAskedBy, unitsStartedBy } from "./askedunits.ts";
 import {
   asksFor,
   type BegunUnit,
+  isServerOfPath,
   isTrigger,
   refuseUnits,
   unitRuns,
@@ -119,7 +120,8 @@ export async function suspectsOfStart(trial: Trial): Promise<Suspects> {
   };
   const ofSystemd = hasSystemd() ? calls : [];
   const asked = (await Promise.all(ofSystemd.map(servicesAskedBy)).catch(unanswered)).flat();
-  const all = await unitsBegunSince(before, asked);
+  const lacksService = trial.script !== null && !isPopulated(cgroup);
+  const all = await unitsBegunSince(before, asked, (state) => lacksService && isServerOfPath(state));
   const begun = all.filter(({ unit }) => !isTrigger(unit));
   const { script } = trial;
   const steps = script === null ? [] : stepsOf(await textWithin(scriptOf([script], "")));

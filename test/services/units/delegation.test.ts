@@ -43,6 +43,18 @@ test("G14: so is a script whose unit could also have begun by a path unit, or wi
   assert.equal(await property("ActiveState"), "inactive");
 });
 
+test("G14: so is a script that leaves no process, and starts its service by a watched file", async (t) => {
+  await machine.write("/etc/systemd/system/watched.path", "[Path]\nPathExists=/run/watched\n");
+  await machine.write("/etc/systemd/system/watched.service", "[Service]\nExecStart=sleep 2346\n");
+  await machine.run(["systemctl", "start", "watched.path"]);
+  t.after(() => machine.run(["sh", "-c", "rm -f /run/watched; systemctl stop watched.path watched"]));
+  const runs = "pgrep -fx 'sleep 2346'";
+  const start = `: > /run/watched; until ${runs}; do sleep 0.1; done`;
+  const spec = await script(start, "rm -f /run/watched; systemctl stop watched", runs);
+  assert.match(String((await newDriver().ask("start", spec)).value), /write \{unit: watched\.service\}/);
+  assert.equal(await isRunning("sleep 2346"), false);
+});
+
 test("G14: with hard proofs, such a script runs", async () => {
   assert.equal((await newDriver().ask("start", await script(...DELEGATING, "hard"))).ok, true);
   assert.equal(await property("ActiveState"), "active");
