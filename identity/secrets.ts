@@ -74,7 +74,10 @@ export function copyAccess(from: string, to: string): void {
   });
   for (const file of files) closeSync(file);
   if (status !== 0)
-    throw new LeaseholdError("certificate", `cp cannot copy the permissions of ${from}; give it mode 0600`);
+    throw new LeaseholdError(
+      "certificate",
+      `the permissions of ${from} cannot be copied; that needs the cp of GNU`,
+    );
 }
 
 /**
