@@ -25,6 +25,8 @@ export interface Expected {
   readonly known?: DiskIdentity;
   /** Until then: what it means on the other live nodes. */
   readonly elsewhere: readonly (DiskIdentity & { readonly node: NodeId })[];
+  /** The last mount that each other node reads in place of the recorded one. Empty if it agrees, or is silent. */
+  readonly dissent?: readonly string[];
   /** The group runs here, so this node can tell its disk. */
   readonly isDue?: true;
 }
@@ -42,11 +44,24 @@ export function expectedOf(ledger: Ledger, self: NodeId, group: GroupName, name:
   const lease = ledger.leases.get(group);
   const known = knownDiskOf(lease, name);
   const isDue = lease?.state === "held" && lease.holder?.node === self && lease.report?.state === "running";
-  if (known !== undefined) return { known, elsewhere: [], ...(isDue && known.mounts && { isDue }) };
-  const elsewhere = (ledger.document?.nodes ?? []).flatMap(({ name: node }) => {
-    const ready = node === self ? null : currentSession(ledger, node)?.ready;
-    const found = ready?.disks?.find((each) => each.group === group && each.name === name);
-    return found === undefined || ready?.leaving ? [] : { node, ...identityIn(found) };
+  const others = (ledger.document?.nodes ?? []).filter(({ name: node }) => node !== self);
+  const foundOn = (node: NodeId): FoundDisk | undefined => {
+    const ready = currentSession(ledger, node)?.ready;
+    return ready?.leaving
+      ? undefined
+      : ready?.disks?.find((each) => each.group === group && each.name === name);
+  };
+  if (known !== undefined) {
+    const dissent = others
+      .filter(({ role }) => role !== "witness")
+      .map((node) => foundOn(node.name)?.mounts ?? "");
+    return { known, elsewhere: [], ...(known.mounts && { dissent, ...(isDue && { isDue }) }) };
+  }
+  // What is mounted changes between any two readings.
+  const isInUse = ledger.active.some((each) => each.group === group);
+  const elsewhere = others.flatMap(({ name: node }) => {
+    const found = foundOn(node);
+    return found === undefined ? [] : { node, ...identityIn(isInUse ? { ...found, mounts: "" } : found) };
   });
   return { elsewhere, ...(isDue && { isDue }) };
 }
@@ -111,7 +126,9 @@ export function judgeDisk(
   const other: ProbeFinding | null | undefined = isOldCopy
     ? { type: "unfit", why: describeOldCopy(spec.name, name) }
     : found && whyAnother(spec.name, name, found, around);
-  const chosen = keepsChoice ? choice : isOldCopy && survey.isSetBack && { name, ...found };
+  // A repair shows on every node. Otherwise this one may have been given a snapshot.
+  const isRepaired = isOldCopy && survey.isSetBack && around.dissent?.every((each) => each === found.mounts);
+  const chosen = keepsChoice ? choice : isRepaired && { name, ...found };
   const report =
     chosen && around.mayChoose
       ? { ...chosen, chosen: true as const }
@@ -123,10 +140,13 @@ export function judgeDisk(
         };
   // An earlier member may have activated it (X5).
   const mayOwnLayer = around.isHolder && spec.position > 0;
+  // No operator's word settles that: the record would let the copy pass if its counts are ahead.
+  const twin = found?.mounts && around.elsewhere.find(({ mounts }) => mounts && mounts !== found.mounts);
   const findings: (ProbeFinding | false | null | undefined)[] = [
     use !== undefined && { type: "active", why: use },
     doubt !== undefined && { type: "unclear", why: doubt, isDoubt: true },
     !isMounted && other && { ...other, ...(isUnrelated && { isUnrelated }) },
+    !isMounted && !!twin && { type: "unclear", why: describeTwin(name, twin.node) },
     !isMounted && whyTaken(name, known ?? found, around),
     // A node that has the grant already must object in its own round.
     activeLayer !== undefined &&
@@ -155,17 +175,17 @@ function whyAnother(
       ? { type: "unfit", why: describeOtherDisk(member, name, found, known) }
       : null;
   const there = elsewhere.find((each) => isWrongFor(each, found));
-  const twin = elsewhere.find(({ mounts }) => mounts && found.mounts && mounts !== found.mounts);
-  const cause = there
-    ? `is ${describeDisk(found)} here, and ${describeDisk(there)} on ${there.node}; name the disk by ` +
-      "UUID= or /dev/disk/by-id"
-    : twin &&
-      `shows another last mount here than on ${twin.node}, so one may be a copy; attach the shared disk to both`;
-  if (cause === undefined) return null;
+  if (there === undefined) return null;
   // Nothing tells which of the two is meant.
-  const why = `${name} ${cause}, or run on a node that has the right one: leasehold forget ${member}`;
+  const why =
+    `${name} is ${describeDisk(found)} here, and ${describeDisk(there)} on ${there.node}; name the disk by ` +
+    `UUID= or /dev/disk/by-id, or run on a node that has the right one: leasehold forget ${member}`;
   return { type: "unclear", why };
 }
+
+const describeTwin = (name: string, node: NodeId): string =>
+  `${name} shows another last mount here than on ${node}. If that lasts, one is a copy: ` +
+  "detach it, and attach the shared disk itself";
 
 function whyTaken(
   name: string,

@@ -2,8 +2,9 @@
 import assert from "node:assert/strict";
 import { Readable } from "node:stream";
 import { test } from "node:test";
-import type { NodeId } from "../../consensus/core/types.ts";
+import { type NodeId, nodeId } from "../../consensus/core/types.ts";
 import { lacksMount } from "../../consensus/ledger/knowndisks.ts";
+import { currentSession } from "../../consensus/ledger/query.ts";
 import { openRound } from "../../consensus/ledger/rounds.ts";
 import {
   type DiskIdentity,
@@ -101,17 +102,27 @@ test("X10: a node whose disk lacks the group's mount is unfit, until an operator
   assert.partialDeepStrictEqual(judge(copy, offer), { finding: null, keepsChoice: false });
 });
 
-test("X10: a disk that a node has seen repaired needs no operator", () => {
-  const { there, judge } = withDisk();
+test("X10: the record follows a disk that is set back for all nodes, and not for one", () => {
+  const { world, here, there, judge } = withDisk();
   const disk = (mounts: string) => ({ fileSystem: "ext4 1111", medium: "", mounts });
   there(disk("1700 3 9 1600"), true);
   const old = { found: disk("0 0 2 1800"), isOldCopy: true } as const;
-  there(judge(old).report!);
-  assert.equal(judge(old).finding?.type, "unfit");
-  const repaired = { ...old, isSetBack: true } as const;
-  const { chosen, ...report } = judge(repaired).report!;
-  there(report, chosen);
-  assert.equal(judge(repaired).finding, null);
+  const setBack = { ...old, isSetBack: true } as const;
+  const nodes = world.ledger.document!.nodes;
+  const asker = nodes.find(({ name }) => name !== SELF && currentSession(world.ledger, name))!;
+  const onlyTwo = nodes.filter((each) => each.name === SELF || each === asker);
+  const all = [...onlyTwo, { ...asker, name: nodeId("silent") }];
+  const isChosenAmong = (some: typeof nodes, survey: Survey) => {
+    world.ledger.document = { ...world.ledger.document!, nodes: some };
+    return judge(survey).report?.chosen;
+  };
+  assert.equal(isChosenAmong(onlyTwo, setBack), undefined, "the other node still has the real disk");
+  here(old.found);
+  assert.equal(isChosenAmong(all, setBack), undefined, "a silent node may have it");
+  assert.equal(isChosenAmong(onlyTwo, old), undefined, "both may have copies");
+  assert.equal(isChosenAmong(onlyTwo, setBack), true);
+  there(old.found, true);
+  assert.equal(judge(setBack).finding, null);
 });
 
 test("X10: before the first mount, two nodes must read the same last mount", () => {
@@ -119,8 +130,8 @@ test("X10: before the first mount, two nodes must read the same last mount", () 
   const disk = (mounts: string) => ({ fileSystem: "xfs 1111", medium: "", mounts });
   here(disk("0"));
   const { finding, offer } = judge({ found: disk("4294967298") });
-  assert.match(`${finding?.type}: ${finding?.why}`, /^unclear: .* one may be a copy/);
-  assert.equal(offer?.mounts, "4294967298");
+  assert.match(`${finding?.type}: ${finding?.why}`, /^unclear: .* one is a copy/);
+  assert.equal(offer, null, "after `forget`, a copy that is ahead would pass");
   here(disk("4294967298"));
   assert.equal(judge({ found: disk("4294967298") }).finding, null);
 });

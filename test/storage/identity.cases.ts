@@ -81,6 +81,10 @@ test("X10: a check that sets the last mount back is told from a copy, and from a
   assert.deepEqual(await look(known), { isOldCopy: true, isSetBack: true });
   const mountedSince = { ...known, mounts: known.mounts!.replace(/^\d+/, (time) => `${Number(time) + 60}`) };
   assert.deepEqual(await look(mountedSince), { isOldCopy: true, isSetBack: undefined });
+  await sh(`cp repaired.img repaired-copy.img; mkfs.ext4 -qF ${device}`);
+  await look(known);
+  await sh(`dd if=repaired-copy.img of=${device} bs=1M conv=fsync status=none`);
+  assert.equal((await look(known)).isSetBack, undefined, "it has had another file system in between");
 });
 
 test("X10: two subvolumes report one last mount, from after their starts", { skip: noBtrfs }, async () => {
@@ -108,7 +112,11 @@ test("X10: a half of a Btrfs mirror that lags is no copy", { skip: noBtrfs }, as
   await stop(member);
   const known = await identityIn(member);
   await sh(`dd if=lagging.img of=${devices[0]} bs=1M count=1 conv=fsync status=none`);
-  assert.equal((await runner.survey(member, { sought: [known], isKnown: true })).isOldCopy, undefined);
+  const look = () => runner.survey(member, { sought: [known], isKnown: true });
+  assert.equal((await look()).isOldCopy, undefined);
+  await sh(`dd if=/dev/zero of=${devices[1]} bs=1M count=1 conv=fsync status=none`);
+  const { isOldCopy, isSetBack } = await look();
+  assert.deepEqual([isOldCopy, isSetBack], [true, undefined], "once the newer half is lost");
 });
 
 for (const [type, skip] of [

@@ -51,7 +51,7 @@ export interface Survey {
   readonly isMounted?: true;
   /** It lacks a mount that a sought disk had before this look. */
   readonly isOldCopy?: true;
-  /** This very device has had that mount, so it is the disk, and something has set it back. */
+  /** This very device has had that mount, and something has set it back. */
   readonly isSetBack?: true;
   /** Those of the group's mounted Btrfs, which can change under its holder. */
   readonly parts?: readonly string[];
@@ -190,8 +190,13 @@ async function read(
   const isOld = (seen: DiskIdentity): boolean => sought.some((each) => lacksMount(seen, each));
   const attachment = disk !== null && sequenceOf(disk) && `${disk.number} ${sequenceOf(disk)}`;
   const before = readings.get(spec.name);
-  if (attachment && found?.mounts && !isOld(found)) readings.set(spec.name, { attachment, found });
-  const isSetBack = before?.attachment === attachment && !isOld(before.found);
+  // A Btrfs that is set back may have lost the newer half of its mirror.
+  if (attachment && found?.mounts && !isOld(found) && !isBtrfs(found.fileSystem))
+    readings.set(spec.name, { attachment, found });
+  const isSetBack =
+    before?.attachment === attachment &&
+    sought.every((each) => !isAnother(before.found, each)) &&
+    !isOld(before.found);
   return {
     ...(found && { found, ...(isMounted && { isMounted }) }),
     ...(found && isOld(found) && { isOldCopy: true, ...(isSetBack && { isSetBack }) }),
