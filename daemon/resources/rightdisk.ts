@@ -57,8 +57,10 @@ export function expectedOf(ledger: Ledger, self: NodeId, group: GroupName, name:
       .map((node) => foundOn(node.name)?.mounts ?? "");
     return { known, elsewhere: [], ...(known.mounts && { dissent, ...(isDue && { isDue }) }) };
   }
-  // What is mounted changes between any two readings.
-  const isInUse = ledger.active.some((each) => each.group === group);
+  // What is mounted changes between any two readings. The holder makes the last comparison, before its mount.
+  const isInUse =
+    ledger.active.some((each) => each.group === group) ||
+    (lease?.state === "held" && lease.holder?.node !== self);
   const elsewhere = others.flatMap(({ name: node }) => {
     const found = foundOn(node);
     return found === undefined ? [] : { node, ...identityIn(isInUse ? { ...found, mounts: "" } : found) };

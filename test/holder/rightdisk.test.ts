@@ -126,7 +126,7 @@ test("X10: the record follows a disk that is set back for all nodes, and not for
 });
 
 test("X10: before the first mount, two nodes must read the same last mount", () => {
-  const { here, judge } = withDisk();
+  const { world, here, there, judge } = withDisk();
   const disk = (mounts: string) => ({ fileSystem: "xfs 1111", medium: "", mounts });
   here(disk("0"));
   const { finding, offer } = judge({ found: disk("4294967298") });
@@ -134,6 +134,10 @@ test("X10: before the first mount, two nodes must read the same last mount", () 
   assert.equal(offer, null, "after `forget`, a copy that is ahead would pass");
   here(disk("4294967298"));
   assert.equal(judge({ found: disk("4294967298") }).finding, null);
+  world.grant();
+  there(disk("7"));
+  assert.equal(judge({ found: disk("8") }).finding, null, "the holder may have mounted it since");
+  assert.equal(judge({ found: disk("8") }, null, SELF).finding?.type, "unclear");
 });
 
 test("X10: each holder renews the record of the last mount", () => {
