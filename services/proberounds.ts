@@ -1,5 +1,5 @@
 /** A holder starts a resource only after every live node has probed since the holder decided to (X9). Pure. */
-import { isIdentical, isWrongFor, knownDiskOf } from "../consensus/ledger/knowndisks.ts";
+import { isIdentical, isWrongFor, knownDiskOf, lacksMount } from "../consensus/ledger/knowndisks.ts";
 import { ROUNDS_FROM } from "../consensus/ledger/levels.ts";
 import { type Answer, answerOf } from "../consensus/ledger/rounds.ts";
 import type { MemberSpec, ResourceMember } from "../consensus/ledger/spec.ts";
@@ -67,9 +67,11 @@ function covers(round: Round, member: MemberSpec, disks: readonly KnownDisk[]): 
   if (round.started.has(member.name)) return false;
   const name = member.type === "resource" ? mountedNameOf(member) : "";
   if (name === "") return true;
-  const disk = diskIn(disks, name);
+  const [disk, asked] = [diskIn(disks, name), diskIn(round.disks, name)];
+  // The record has followed a repair, and the start would refuse the disk by the former one.
+  if (disk && asked && lacksMount(disk, asked)) return false;
   // A member that has started since the probes may have brought the disk up.
-  return isIdentical(diskIn(round.disks, name), disk) && (disk !== undefined || round.started.size === 0);
+  return isIdentical(asked, disk) && (disk !== undefined || round.started.size === 0);
 }
 
 /** What the start of `member` may mount (X10). */
@@ -87,7 +89,10 @@ function answersTo(round: Round, { view, session }: Basis): Answer["type"][] {
   const own = openRecord(view, session);
   if (started.size === 0) answers.push(own === null ? "awaited" : answerOf(own, asked, true).type);
   const lease = view.leases.get(asked.group)?.of;
-  const isWrong = (found: FoundDisk) => isWrongFor(knownDiskOf(lease, found.name) ?? found, found);
+  const isWrong = (found: FoundDisk): boolean => {
+    const known = knownDiskOf(lease, found.name) ?? found;
+    return isWrongFor(known, found) || lacksMount(found, known);
+  };
   // The finding must be of this round, because an operator may have mended the name.
   if (
     started.size === 0 &&

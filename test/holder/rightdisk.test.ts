@@ -53,9 +53,12 @@ function withDisk(before = "") {
     world.commit({ type: "ready", session, revision, guard: true, reason: "", ...lists });
   };
   const started: string[] = [];
+  const cleared: (string | undefined)[] = [];
   world.ending = (action) => {
-    if (action.type === "start-service" && action.spec.type === "resource")
+    if (action.type === "start-service" && action.spec.type === "resource") {
       started.push(`${action.member} ${action.spec.clearedDisk?.fileSystem}`);
+      cleared.push(action.spec.clearedDisk?.mounts);
+    }
     return { ok: true, detail: "" };
   };
   /** The starts since the last call, each with the file system that it may mount. */
@@ -66,7 +69,7 @@ function withDisk(before = "") {
   };
   here();
   there();
-  return { world, group, here, there, starts, judge, other: session.node };
+  return { world, cleared, group, here, there, starts, judge, other: session.node };
 }
 
 test("X10: a disk that the holder finds during a round is looked for in another", () => {
@@ -177,6 +180,22 @@ test("X10: a holder on which the name means another disk gives the lease back", 
   there();
   here(SCRATCH);
   assert.deepEqual([starts(), world.lease().state, world.lease().failures.size], [[], "vacant", 0]);
+});
+
+test("X10: nor does a holder fail whose disk is a copy, or has been repaired", () => {
+  for (const isChosen of [undefined, true] as const) {
+    const { world, here, there, starts, cleared } = withDisk();
+    there({ ...DATA, mounts: "1700 3 9 1600" }, true);
+    world.grant();
+    there();
+    here({ ...DATA, mounts: "0 0 2 1800" }, isChosen);
+    assert.deepEqual([starts(), world.lease().failures.size], [[], 0]);
+    assert.equal(world.lease().state, isChosen ? "held" : "vacant");
+    if (!isChosen) continue;
+    here();
+    there();
+    assert.deepEqual(cleared, ["0 0 2 1800"]);
+  }
 });
 
 test("X10: nodes that disagree before the first mount hold the group back, and later only themselves", () => {
