@@ -15,6 +15,7 @@ const SEEDS: readonly (readonly [Profile, number])[] = [
   ["ordinary", 1522818621],
   ["threads", 110555820],
   ["beyond-rho", 116236407],
+  ["two-nodes", 20663738],
   ["fenced", 60100014],
   ["fenced", 60100110],
   ["two-nodes", 17],

@@ -343,8 +343,10 @@ export function createPairRules(
     const { phase, pingQuorum, eligible } = arbitration;
     const since = Math.max(view.contactAt, eligibility.stoodStillUntil(process));
     const silent = timeline.now - process.machine.trueTime(since) >= timing.ttl;
+    // A shot at a deaf peer counts older pings too, and so does `pingQuorum`. This node may be cut off since.
     const may =
       isOfTheTwo(process.replica.configurations.at(-1)) &&
+      reached(process) >= needed &&
       silent &&
       phase === "apart" &&
       pingQuorum.ok &&
