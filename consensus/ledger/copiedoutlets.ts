@@ -2,7 +2,7 @@
  * Finds an outlet that two entries for one device name, as after a copied line. This needs no agent, so it also covers
  * a cluster's first document, which passes no `apply`.
  */
-import { isBmc } from "./devices.ts";
+import { isBmc, type RemoteDeviceSpec } from "./devices.ts";
 import { MANNER, plainOutlet, USUAL_PORT } from "./outlets.ts";
 import type { ClusterDocument, Outlet } from "./types.ts";
 
@@ -14,20 +14,45 @@ const OF_BMC = /fence_(ipmilan(plus)?|i?drac|ilo\d?(_ssh)?|imm|redfish|amt(_ws)?
 const hostOf = (address: string): string =>
   URL.canParse(`x://[${address}]`) ? new URL(`x://[${address}]`).hostname : address.toLowerCase();
 
-function choosesMachine([name, value]: readonly [string, string]): boolean {
+/** The further options of `fence-agents` that choose no machine. A site's own agent may use such a name otherwise. */
+const STOCK_MANNER = new RegExp(
+  `^(${[
+    "inet[46]_only|stonith_status_sleep|quiet|verbose(_level)?|debug(_file)?|(plug_)?separator|(use_)?sudo",
+    "passw(or)?d(_script)?|identity_file|community|hexadecimal_kg|notls|tls[\\w.]+|cacert|secure|(cmd|command)_prompt",
+    "(ssh|telnet|sudo|ipmitool|snmp[a-z]+|gnutlscli|powerman|sbd|openstack)_path|(api|drac|ribcl|hmc)_version",
+    "pve_node(_auto)?|nodename|vmtype|redfish_uri|page|filter|boot_option",
+  ].join("|")})$`,
+);
+
+/** `neighbours`: the entries with the same address. */
+function choosesMachine(
+  [name, value]: readonly [string, string],
+  { agent = "" }: RemoteDeviceSpec,
+  neighbours: readonly RemoteDeviceSpec[],
+): boolean {
+  if (MANNER.test(name)) return false;
+  if (agent !== "" && !IS_STOCK.test(agent)) return true;
   if (name === "ssh_options") return /(^|\s)-[FJp]|proxy|hostname|port[= ]/i.test(value);
-  // The first unit is the default.
-  return name === "switch" ? Number(value) !== 1 : !MANNER.test(name);
+  // The first unit is the default, and only a BMC with one system works without naming it.
+  if (name === "switch") return Number(value) !== 1;
+  if (name === "systems_uri") return neighbours.every(({ options }) => options?.systems_uri !== undefined);
+  return !STOCK_MANNER.test(name);
 }
+
+const addressOf = ({ address, options }: RemoteDeviceSpec) => address ?? options?.ip ?? options?.ipaddr;
 
 /** What an outlet has in common with itself under another entry for its device. */
 export function physicalKeyOf({ devices = [] }: ClusterDocument, { device, outlet }: Outlet): string {
   const spec = devices.find(({ name }) => name === device);
   if (spec === undefined || spec.type === "lab") return `${device}\n${outlet}`;
   const { type, agent = "", user, options = {} } = spec;
-  const address = spec.address ?? options.ip ?? options.ipaddr;
+  const address = addressOf(spec);
   const port = String(spec.port ?? options.ipport ?? "").replace(USUAL_PORT, "");
-  const choices = Object.entries(options).filter(choosesMachine);
+  const neighbours = devices.filter(
+    (each): each is RemoteDeviceSpec =>
+      each.type === type && each.port === spec.port && addressOf(each) === address,
+  );
+  const choices = Object.entries(options).filter((option) => choosesMachine(option, spec, neighbours));
   // A login may choose an account in a cloud, the domains of libvirt, or anything for a site's own agent.
   const isByLogin =
     address === undefined || /virsh$/.test(type + agent) || (agent !== "" && !IS_STOCK.test(agent));

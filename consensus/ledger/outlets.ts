@@ -139,18 +139,10 @@ const addressOf = ({ place }: OutletRecord): string | undefined => place.split("
 /** They are the first list within the settings. */
 const optionsOf = ({ place }: OutletRecord): string | undefined => /,(\[\]|\[\[.*?"\]\])/.exec(place)?.[1];
 
-/**
- * These say how to talk to a device. They are all of that kind in the agents of the table. Any other option may choose
- * a machine behind the address.
- */
+/** These say how to talk to a device. Any other option may choose a machine behind it. */
 export const MANNER = new RegExp(
-  `^(${[
-    "ip|ipaddr|ipport|port_as_ip|inet[46]_only|method|delay|power_wait|retry_on|stonith_status_sleep|\\w*timeout",
-    "login|username|passw(or)?d(_script)?|identity_file|community|hexadecimal_kg|privlvl|auth|snmp_\\w+",
-    "cipher|lanplus|ssl\\w*|notls|tls[\\w.]+|cacert|secure|ssh|ssh_options|(cmd|command)_prompt",
-    "(?!api_)\\w+_path|(use_)?sudo|\\w+_version|pve_node_auto|boot_option",
-    "quiet|verbose(_level)?|debug(_file)?|(plug_)?separator",
-  ].join("|")})$`,
+  "^(ip|ipaddr|ipport|port_as_ip|login|username|cipher|lanplus|privlvl|auth|ssl\\w*|ssh|snmp_\\w+|method|" +
+    "\\w*timeout|delay|power_wait|retry_on)$",
 );
 
 /** A device without `address` has its own in these. */

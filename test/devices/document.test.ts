@@ -69,21 +69,31 @@ test("a copied line is refused in a first document, and its devices answer no re
 });
 
 test("an option for the way to talk does not make a copied line another device", () => {
-  const isCopy = (options: Record<string, string>): boolean => {
-    const pdu = { type: "apc", address: "10.0.0.9", bound: 1, timeout: 1 } as const;
+  type Options = Record<string, string>;
+  const isCopy = (options: Options, first: Options = {}, agent = "fence_apc"): boolean => {
+    const common = { type: "agent", agent, address: "10.0.0.9", bound: 1, timeout: 1 } as const;
     const devices = [
-      { ...pdu, name: "d" },
-      { ...pdu, name: "e", options },
+      { ...common, name: "d", options: first },
+      { ...common, name: "e", options },
     ];
     const [d, e] = devices.map(({ name: device }) =>
       physicalKeyOf(document({ devices }), { device, outlet: "1" }),
     );
     return d === e;
   };
-  for (const name of ["stonith_status_sleep", "cmd_prompt", "ssh_options", "telnet_path", "switch"])
+  for (const name of "stonith_status_sleep cmd_prompt ssh_options telnet_path switch pve_node systems_uri".split(
+    " ",
+  ))
     assert.ok(isCopy({ [name]: "1" }), name);
-  for (const options of [{ switch: "2" }, { target: "0x82" }, { api_path: "/b" }, { ssh_options: "-J gate" }])
-    assert.ok(!isCopy(options as Record<string, string>), JSON.stringify(options));
+  for (const [name, value] of Object.entries({
+    switch: "2",
+    target: "0x82",
+    device_path: "/b",
+    ssh_options: "-J gate",
+  }))
+    assert.ok(!isCopy({ [name]: value }), name);
+  assert.ok(!isCopy({ systems_uri: "/2" }, { systems_uri: "/1" }));
+  assert.ok(!isCopy({ page: "2" }, { page: "1" }, "/opt/relay"), "a site's own agent");
 });
 
 const TWO = ["{device: d, outlet: 1}", "{device: d, outlet: 2}"] as const;
