@@ -1,5 +1,6 @@
 /** `leasehold lease NAME -- CMD`: a command that lives no longer than its lease. */
 
+import { closeSync } from "node:fs";
 import { constants } from "node:os";
 import { isatty } from "node:tty";
 import { connectLeases, type Lease } from "../client/leases.ts";
@@ -72,7 +73,12 @@ export async function runWithLease(run: LeaseRun): Promise<number> {
   showLease(run.name, run.wait > 0 ? "waiting" : "refused");
   if (ignoresHangup) process.on("SIGHUP", () => {});
   const interrupt = new AbortController();
-  const giveUp = (): void => interrupt.abort(new Error("interrupted while waiting"));
+  let givenUpAt: NodeJS.Signals | undefined;
+  const giveUp = (signal: NodeJS.Signals): void => {
+    givenUpAt = signal;
+    interrupt.abort(new Error("interrupted while waiting"));
+  };
+  process.once("exit", leaveTerminal);
   for (const signal of FORWARDED) process.once(signal, giveUp);
   const endpoints = [run.target, ...(run.others ?? [])];
   const now = await lookAtFirst(endpoints, run);
@@ -97,6 +103,8 @@ export async function runWithLease(run: LeaseRun): Promise<number> {
       for (const signal of FORWARDED) process.removeListener(signal, giveUp);
       if (error instanceof LeaseholdError && error.code === "lease-held" && !isatty(2))
         await stayForHolder(run.name);
+      // Not at once, because a lease that was granted at that moment is still to be given back.
+      if (givenUpAt === "SIGINT") process.prependOnceListener("exit", endByCtrlC);
       throw error;
     });
   showLease(run.name, "holding");
@@ -115,13 +123,24 @@ export async function runWithLease(run: LeaseRun): Promise<number> {
       wasLost ||= event === "lost";
       say(event, text);
     });
-    return wasLost || lease.signal.aborted ? EXIT.refused : code;
+    const isLost = wasLost || lease.signal.aborted;
+    // A job that was killed could not put the terminal back.
+    if (isLost || code > SIGNAL_EXIT_BASE) process.removeListener("exit", leaveTerminal);
+    return isLost ? EXIT.refused : code;
   } finally {
     await lease.release();
-    // After Ctrl-C, a shell ends its script only if the command has died of the signal.
-    const hasDied = isInterrupted && code === SIGNAL_EXIT_BASE + constants.signals.SIGINT;
-    if (hasDied && [0, 1, 2].some(isatty)) process.kill(process.pid, "SIGINT");
+    if (isInterrupted && code === SIGNAL_EXIT_BASE + constants.signals.SIGINT) endByCtrlC();
   }
+}
+
+/** After Ctrl-C, a shell ends its script only if the command has died of the signal. */
+function endByCtrlC(): void {
+  if ([0, 1, 2].some(isatty)) process.kill(process.pid, "SIGINT");
+}
+
+/** Node.js would restore the modes that it saw at its start, under a pager or another program's password prompt. */
+function leaveTerminal(): void {
+  for (const descriptor of [0, 1, 2].filter(isatty)) closeSync(descriptor);
 }
 
 /** Moves the endpoints at which no daemon answers to the end of the list. Rejects if that holds for all. */

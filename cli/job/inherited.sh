@@ -1,5 +1,5 @@
-# At its start, Node.js forgets an ignored SIGHUP and hides inherited descriptors among its own.
-# The command of `leasehold lease` needs both (cli/job/inherited.ts).
+# At its start, Node.js forgets an ignored SIGHUP, raises the limit of open files, and hides inherited descriptors
+# among its own. The command of `leasehold lease` needs them as they were (cli/job/inherited.ts).
 case " $* " in *" lease "*)
   export LEASEHOLD_INHERITED=
   if [ -r /proc/self/status ]; then
@@ -7,6 +7,7 @@ case " $* " in *" lease "*)
       case $LEASEHOLD_EACH in SigIgn:*[13579bdf]) LEASEHOLD_INHERITED=SIGHUP ;; esac
     done </proc/self/status
   fi
+  LEASEHOLD_INHERITED="$LEASEHOLD_INHERITED files:$(ulimit -Sn)"
   # The shell drops or rewrites some variables, such as spring.profile and the functions of bash.
   # Those for Node.js are meant for the command.
   LEASEHOLD_EACH='^([0-9]|[^=]*[^A-Za-z0-9_=]|(IFS|OPTIND|NODE_(OPTIONS|CHANNEL_FD|UNIQUE_ID|DEBUG))=)'

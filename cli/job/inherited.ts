@@ -8,6 +8,8 @@ const noted = (process.env[NOTE] ?? "").split(" ");
 
 /** As under `nohup`. */
 export const ignoresHangup = noted.includes("SIGHUP");
+/** The soft limit, on which a program that uses select() relies. 0 if it is not known. */
+export const openFilesLimit = Number(noted.find((each) => each.startsWith("files:"))?.slice(6)) || 0;
 /** Those beyond standard input, output and error. */
 export const inheritedDescriptors = noted.map(Number).filter((descriptor) => descriptor > 2);
 

@@ -36,7 +36,13 @@ import { createInterface } from "node:readline";
 import type { Duplex } from "node:stream";
 import { fileURLToPath } from "node:url";
 import { cgroupMount, emptyCgroup, removeCgroup } from "../../services/agents/cgroup.ts";
-import { commandAsTyped, ignoresHangup, inheritedDescriptors, variablesWith } from "./inherited.ts";
+import {
+  commandAsTyped,
+  ignoresHangup,
+  inheritedDescriptors,
+  openFilesLimit,
+  variablesWith,
+} from "./inherited.ts";
 import { endUnguarded, type Tag } from "./lastresort.ts";
 import { LINUX_GUARD } from "./linuxguard.ts";
 import { Deadline, outlastUnit, type Sentinel } from "./scope.ts";
@@ -117,7 +123,7 @@ export function startJob(request: JobRequest): Job {
       // The job's own variables, such as PERL5OPT or a missing locale, must not disturb the guard.
       const env = { ...request.ofGuard, PATH: `/usr/bin:/bin:${process.env.PATH ?? ""}` };
       const signals = [ignoresHangup ? "IGNORE" : "DEFAULT", process.env.SYSTEMD_EXEC_PID ?? "0"];
-      const args = ["-e", LINUX_GUARD, ...CHANNELS, cgroup, home, ...signals];
+      const args = ["-e", LINUX_GUARD, ...CHANNELS, cgroup, home, ...signals, String(openFilesLimit)];
       const outcome = await under(spawn("perl", args, { stdio: STDIO, env }));
       if (outcome.end === null && cgroup !== "") {
         await emptyCgroup(cgroup, KILL_MS);

@@ -17,11 +17,11 @@ import { PERL_SCOUT } from "./scout.ts";
 import { PERL_UNITS } from "./units.ts";
 
 /**
- * Its arguments are its two descriptors, the job's cgroup, the cgroup for guards, the job's action for SIGHUP, and
- * the main process of the unit, if any. It does without the cgroups that it may not use.
+ * Its arguments are its two descriptors, the job's cgroup, the cgroup for guards, the job's action for SIGHUP, the
+ * main process of the unit, and the job's limit of open files. It does without the cgroups that it may not use.
  */
 export const LINUX_GUARD = String.raw`
-my ($orders_fd, $signals_fd, $cgroup, $home, $at_hangup, $unit_main) = @ARGV;
+my ($orders_fd, $signals_fd, $cgroup, $home, $at_hangup, $unit_main, $open_files) = @ARGV;
 my ($clock_gettime, $prctl, $setsid) = (${SYSTEM_CALLS.clock}, ${SYSTEM_CALLS.prctl}, ${SYSTEM_CALLS.setsid});
 my ($PR_SET_PDEATHSIG, $PR_SET_CHILD_SUBREAPER, $WNOHANG, $ENOENT) = (1, 36, 1, 2);
 # Without the product's name, so that "pkill -f leasehold" leaves it to do its work.
@@ -36,6 +36,12 @@ ${PERL_CLIENTS}
 ${PERL_MOUNTS}
 ${PERL_CALLS}
 sub now { return clock() * 10 }
+sub limit_open_files {
+  my ($RLIMIT_NOFILE, $limits) = (7, "\0" x 16);
+  syscall(${SYSTEM_CALLS.prlimit}, 0, $RLIMIT_NOFILE, 0, $limits) == 0 or return;
+  substr($limits, 0, 8) = pack('Q', $open_files);
+  syscall(${SYSTEM_CALLS.prlimit}, 0, $RLIMIT_NOFILE, $limits, 0);
+}
 sub adopt_orphans { return syscall($prctl, $PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0) == 0 }
 sub is_readable { vec(my $set = '', fileno($_[0]), 1) = 1; return select($set, undef, undef, $_[1]) > 0 }
 sub cgroup_of { return (get("/proc/$_[0]/cgroup") =~ m{^0::(.*?)/?$}m)[0] . '/' }
@@ -267,6 +273,7 @@ if (!$job) {
   close($orders);
   sysread($gate, my $go, 1) && now() < $deadline or kill('KILL', $$);
   %ENV = map { split(/=/, $_, 2) } splice(@words, 0, shift(@words));
+  limit_open_files() if $open_files;
   exec { $words[0] } @words;
   my $error = $!;
   print STDERR "leasehold: $words[0] could not be started: $error\n";

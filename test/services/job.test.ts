@@ -36,7 +36,11 @@ before(async () => {
   const view = new FixedView();
   const acquire = view.acquire.bind(view);
   const ttlOf = (name: string): number => (name.startsWith("short") ? 3000 : 600_000);
-  view.acquire = async (...call) => ({ ...(await acquire(...call)), ttlMs: ttlOf(call[0].name) });
+  view.acquire = async (...call) => ({
+    ...(await acquire(...call)),
+    ttlMs: ttlOf(call[0].name),
+    ...(call[0].name === "awaited" && (await wait(100, { acquired: false }))),
+  });
   view.keepAlive = async ({ name, beat }) => ({ name, beat, held: true, ttlMs: ttlOf(name), reason: "" });
   const release = async ({ name }: { name: string }) => {
     aliveAtRelease.set(name, alive(name));
@@ -540,6 +544,17 @@ test("a job gets the variables that a shell would drop", async () => {
   assert.equal(await shell(script), "called\n1\n");
 });
 
+test("a job gets its caller's limit of open files", async () => {
+  assert.equal(await shell("ulimit -Sn 777; ./leasehold lease files -- sh -c 'ulimit -n'"), "777\n");
+});
+
+test("at its exit, leasehold leaves the terminal as its neighbour in the pipeline has set it", async () => {
+  const neighbour = "read line; stty -echo </dev/tty; : >prompted; cat; stty -a </dev/tty";
+  const job = "echo; until [ -e prompted ]; do sleep 0.1; done";
+  writeFileSync(`${top}/prompt`, `{ ./leasehold lease prompt -- sh -c '${job}'; echo; } | { ${neighbour}; }`);
+  assert.match(await shell("script -qec 'sh prompt' /dev/null </dev/null"), / -echo /);
+});
+
 test("NODE_OPTIONS is the job's alone", async () => {
   const script = "NODE_OPTIONS='-r dotenv/config' ./leasehold lease node -- printenv NODE_OPTIONS";
   assert.equal(await shell(script), "-r dotenv/config\n");
@@ -618,4 +633,9 @@ test("a job uses its terminal", { skip: !existsSync("/usr/bin/script") && "needs
   process.kill(parentOf(parentOf(parentOf(job))), "SIGTERM");
   await type("", /code-\d+/);
   assert.match(screen, /code-21/, "Ctrl-C arrives once, and a signal to leasehold alone is passed on");
+  const waiter = `${process.execPath} ${CLI} --socket ${socket} lease awaited -- true`;
+  await type(`bash -c '${waiter}; echo next-$?'\n`, /awaited is held/);
+  await type("\x03", /interrupted while waiting/);
+  await type("echo ended-$?\n", /ended-\d+/);
+  assert.doesNotMatch(screen, /next-\d/, "Ctrl-C during the wait ends the script");
 });
