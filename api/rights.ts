@@ -67,6 +67,8 @@ const LEASE = "lease=";
 const RESTART_TURN = "leasehold/restart";
 const RIGHT = /^(all|look|steer|operate|lease=([^*\p{Cc}]{1,255}\*?|\*))$/u;
 const RIGHTS_MAX = 32;
+/** A certificate must fit a session ticket of TLS, which has 64 KiB. */
+const ENCODED_MAX = 60_000;
 /** A right is an alternative name of the certificate's subject. */
 const URI = "URI:leasehold:may:";
 
@@ -74,6 +76,8 @@ const URI = "URI:leasehold:may:";
 export function checkRights(rights: readonly string[]): readonly string[] {
   if (rights.length === 0 || rights.length > RIGHTS_MAX) throw invalid(`expected 1 to ${RIGHTS_MAX} rights`);
   const wrong = rights.find((right) => !RIGHT.test(right));
+  if (wrong === undefined && altNamesOf(rights).join().length > ENCODED_MAX)
+    throw invalid("these rights are too long together for a certificate; use lease=PREFIX* or shorter names");
   if (wrong === undefined) return [...new Set(rights)];
   throw invalid(
     `${JSON.stringify(wrong)} is no right; expected look, steer, operate, all, lease=NAME or lease=PREFIX*`,

@@ -286,8 +286,8 @@ export class Wire {
     );
     const whyEnded = this.target.endsWith(":7410")
       ? "7410 is usually the port between the nodes, and 7411 that of the API"
-      : "a node ends connections when it stops, when they come too fast, and beyond one key's share. " +
-        "Its log says why";
+      : "a node ends connections when it stops, when they come too fast, beyond one key's share, " +
+        "and when their key is revoked. Its log says why";
     const hint = isForeign
       ? "this key is of another cluster, or of a former authority; make a new one: leasehold keys add"
       : isEnded

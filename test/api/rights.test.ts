@@ -115,6 +115,8 @@ test("any lease's name survives the certificate, and a mistyped right is refused
   assert.deepEqual(rightsIn((await key("odd", ...may)).certificate.subjectAltName), may);
   for (const wrong of ["", "*", "Look", "lease", "lease=", "lease=a*b"])
     assert.throws(() => checkRights([wrong]), /is no right/);
+  const long = Array.from({ length: 32 }, (_, i) => `lease=${i}${"字".repeat(250)}`);
+  assert.throws(() => checkRights(long), /too long together/);
 });
 
 test("look reads no value of params or environment, and its document cannot be applied", async ({ mock }) => {
