@@ -260,6 +260,8 @@ export class Wire {
       cert,
       key,
       ALPNProtocols: ["h2"],
+      // The default follows NODE_TLS_REJECT_UNAUTHORIZED, which may be set for the program's other servers.
+      rejectUnauthorized: true,
       checkServerIdentity: (host, certificate) => this.#whyNoNode(host, certificate),
     }).setNoDelay(true);
   }

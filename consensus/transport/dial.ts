@@ -61,6 +61,8 @@ const connectTo = ({ peer, leastSerial, address, source, port, secureContext }: 
     secureContext,
     servername: tlsNameOf(peer),
     ALPNProtocols: ["h2"],
+    // Whatever NODE_TLS_REJECT_UNAUTHORIZED says.
+    rejectUnauthorized: true,
     // TLS has verified the chain. The peer is identified by name, whatever its address.
     checkServerIdentity: (_host, certificate) => {
       const role = readCertificateRole(certificate);

@@ -77,7 +77,10 @@ test("K4: only a node itself revokes its older keys, and its later ones count", 
   await statusWith(await nodeKey("alpha", serialOf(inUse)));
 });
 
-test("K4: a client with the list takes no lease from a machine whose key is revoked", async () => {
+test("K4: a client with the list takes no lease from a machine whose key is revoked", async (t) => {
+  // As a program has it that also talks to a self-signed server.
+  process.env.NODE_TLS_REJECT_UNAUTHORIZED = "0";
+  t.after(() => delete process.env.NODE_TLS_REJECT_UNAUTHORIZED);
   const revokedNodes = formatRevokedNodes(await root.unary(CLUSTER.listKeys, {}));
   const credentials = { ...tlsOf(await makeClientCertificate(authority, "wary")), revokedNodes };
   const endpoints: string[] = [];
