@@ -69,12 +69,18 @@ export class BeatLine {
   #beats = 0;
   /** Streams that have failed since the last renewal. */
   #failures = 0;
+  #lastFailure: string | undefined;
   #retry: NodeJS.Timeout | null = null;
   readonly #users = new Set<User>();
 
   constructor(endpoints: Endpoints) {
     this.#endpoints = endpoints;
     this.#index = endpoints.first;
+  }
+
+  /** Why the last keep-alive has failed, until a renewal succeeds. */
+  get lastFailure(): string | undefined {
+    return this.#lastFailure;
   }
 
   /** Registers a lease and returns a function that unregisters it. */
@@ -132,6 +138,7 @@ export class BeatLine {
       if (this.#stream?.number === number) this.#take(reply);
     };
     const onFailed = (why: unknown): void => {
+      if (why instanceof LeaseholdError && this.#stream?.number === number) this.#lastFailure = why.message;
       if (why instanceof LeaseholdError && why.code === "forbidden")
         for (const user of [...this.#users]) user.revoked(why.message);
       else this.#failed(number, false);
@@ -146,8 +153,9 @@ export class BeatLine {
     const { held, ttlMs, reason } = reply;
     if (held && ttlMs > 0) {
       this.#failures = 0;
+      this.#lastFailure = undefined;
       this.#endpoints.answered(this.#index);
-    }
+    } else if (held) this.#lastFailure = reason;
     waiting.answered({ held, ttlMs, reason, sentAt: waiting.sentAt, by: waiting.on ?? 0 });
     this.#flush();
   }

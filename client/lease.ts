@@ -209,7 +209,10 @@ export class HeldLease implements Lease {
   #scheduleLoss(remaining: number): void {
     if (this.#end !== null) clearTimeout(this.#end);
     const timeoutMs = Math.max(0, remaining - this.#holding.ttl * MARGIN_SHARE);
-    this.#end = setTimeout(() => this.#lose("no node of the cluster confirmed it in time"), timeoutMs);
+    this.#end = setTimeout(() => {
+      const { lastFailure } = this.#holding.line;
+      this.#lose(`no node of the cluster confirmed it in time${lastFailure ? `: ${lastFailure}` : ""}`);
+    }, timeoutMs);
   }
 
   #after(ms: number, what: () => void): void {

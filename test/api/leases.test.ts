@@ -158,7 +158,7 @@ test("T3: validity counts from the last confirmed send, and the loss is signalle
   // From here on nobody confirms anything, and nothing is refuted either.
   view.keepAlive = async ({ name, beat }) => ({ name, beat, held: true, ttlMs: 0, reason: "no leader" });
   await once(lease.signal, "abort");
-  assert.match(lost, /no node of the cluster confirmed it in time/);
+  assert.match(lost, /no node of the cluster confirmed it in time: no leader$/);
   assert.ok(withCode("lease-lost")(lease.signal.reason));
   assert.equal(lease.held, false);
   const lasted = performance.now() - before;
