@@ -78,6 +78,8 @@ export interface DeviceFacts {
 export interface PeerOutletFailure extends Pick<DeviceFacts, "name" | "node" | "level" | "failedAt"> {
   readonly from: NodeId;
   readonly trouble: string;
+  /** A witness fires no shot, and may have to switch a node on (F9). */
+  readonly isOfWitness?: boolean;
 }
 
 /** Facts that apply to a pair only. */
@@ -433,7 +435,9 @@ function warningsOf(facts: ReadinessFacts, now: Millis): string[] {
   const alike = new Map(
     elsewhere.map((each) => [`fence device ${each.name} fails on ${each.from}: ${each.trouble}`, each]),
   );
-  for (const [text, failure] of alike) found.push(text + ageOf(failure, now));
+  const ofWitness = ". If a node fails just after its shot, this witness cannot switch the target on again";
+  for (const [text, failure] of alike)
+    found.push(text + ageOf(failure, now) + (failure.isOfWitness ? ofWitness : ""));
   for (const { name, paths, livePaths, heard } of nodes) {
     if (!heard || paths === 0) continue;
     if (paths === 1)

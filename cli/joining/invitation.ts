@@ -175,7 +175,8 @@ async function examine(context: Context, newcomer: Newcomer, guest: Conversation
   const heartbeatKeys = formatHeartbeatKeys(loadIdentity(file.secrets).heartbeatKeys);
   const keepsAuthority = !witness && options.authority === undefined;
   const keys = await makeNodeKeys(authority, heartbeatKeys, { name, addresses, keepsAuthority });
-  const files = witness ? [] : readdirSync(file.secrets).filter(isPasswordFile);
+  // A witness fires no shot, but may be the one that is left to switch a machine on (F9).
+  const files = readdirSync(file.secrets).filter(isPasswordFile);
   const passwords = Object.fromEntries(files.map((each) => [each, loadSecretFile(join(file.secrets, each))]));
   return { document, addresses, keys, passwords };
 }

@@ -1,5 +1,6 @@
 /** Which outlets the other nodes cannot use. Any of them may have to fire, with its own agents, files and routes. */
 import type { NodeId } from "../../consensus/core/types.ts";
+import { nodeSpecOf } from "../../consensus/ledger/query.ts";
 import type { DeviceFacts, PeerOutletFailure } from "../../fencing/failoverreadiness.ts";
 import type { NodeParts } from "../parts.ts";
 import { isHeard, namesOf, shootersAt } from "./outlets.ts";
@@ -20,7 +21,7 @@ export function reportOutlets(parts: NodeParts, facts: readonly DeviceFacts[]): 
     if (peer !== self && isHeard(parts, peer)) calls.tell(peer, FAILING, failing);
 }
 
-/** Collects the reports. The result lists the failures of those nodes that could be asked to fire. */
+/** Collects the reports. The result lists the failures of those nodes that could be asked to switch. */
 export function hearOutlets(parts: NodeParts): () => PeerOutletFailure[] {
   const reports = new Map<NodeId, readonly DeviceFacts[]>();
   parts.calls?.serve(FAILING, (from, body) => {
@@ -35,10 +36,13 @@ export function hearOutlets(parts: NodeParts): () => PeerOutletFailure[] {
     );
     return null;
   });
+  const isWitness = (node: NodeId): boolean => nodeSpecOf(parts.replica.ledger, node)?.role === "witness";
   return () =>
     [...reports].flatMap(([from, failing]) =>
       failing
-        .filter(({ node }) => shootersAt(parts, node).includes(from))
+        .filter(({ node }) =>
+          isWitness(from) ? isHeard(parts, from) : shootersAt(parts, node).includes(from),
+        )
         // A test may have passed since that report.
         .filter(
           ({ name: device, node, outlet, isDoubted }) =>
@@ -51,6 +55,7 @@ export function hearOutlets(parts: NodeParts): () => PeerOutletFailure[] {
           level,
           trouble,
           failedAt,
+          ...(isWitness(from) && { isOfWitness: true }),
         })),
     );
 }

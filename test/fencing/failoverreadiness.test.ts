@@ -466,6 +466,22 @@ test("a device that fails here is certain to keep a group down only if the other
   assert.match(failoverReadinessOf({ ...facts, peerOutlets }, NOW).sentence, /web stays down/);
 });
 
+test("F9: a device that fails only on a witness gets a warning, and no other verdict", () => {
+  const groups = [group(beta, [[alpha, ""]], { hard: true })];
+  const failure = {
+    from: gamma,
+    name: "pdu",
+    node: beta,
+    level: 1,
+    trouble: "no password",
+    isOfWitness: true,
+  };
+  const facts = { ...THREE, groups, devices: [switches(beta)], peerOutlets: [failure] };
+  const { survives, findings } = failoverReadinessOf(facts, NOW);
+  assert.equal(survives, true);
+  assert.match(findings[0]?.text ?? "", /fails on gamma: no password.*cannot switch the target on/);
+});
+
 test("a device that is still tried may keep a group down, and one that is not used does", () => {
   const groups = [group(beta, [[gamma, ""]], { hard: true })];
   const failed = { ...switches(beta), trouble: "beta ran on", isDoubted: true };
