@@ -164,7 +164,8 @@ export function describeLeftActive(node: NodeId, records: readonly ActiveRecord[
   const what = isOnlyNew ? "a new disk or service of it may have been in use" : "a member was active";
   return (
     `${isOnlyFree ? "its disks were free for work by hand" : what} on ${node} ` +
-    `when it was last heard (start its daemon; if it is off: leasehold fence confirm ${node})`
+    `when it was last heard (start its daemon${isOnlyNew ? `, or run: leasehold fence ${node} --reboot` : ""}; ` +
+    `if it is off: leasehold fence confirm ${node})`
   );
 }
 
