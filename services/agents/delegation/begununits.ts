@@ -224,9 +224,8 @@ export function isDisabled({ file, isSites, wantedBy, triggers, type, cgroup }: 
   );
 }
 
-/** A script can start such a server without any call, by writing a file. */
-export const isServerOfPath = ({ type, triggers }: UnitState): boolean =>
-  type !== "oneshot" && triggers.some((each) => each.endsWith(".path"));
+/** A script can start it without any call, by writing a file. */
+export const isOfPath = ({ triggers }: UnitState): boolean => triggers.some((each) => each.endsWith(".path"));
 
 const beginsByItself = ({ type, triggers, restarts = 0 }: UnitState): boolean =>
   type === "dbus" || restarts > 0 || triggers.some((each) => !each.endsWith(".socket"));

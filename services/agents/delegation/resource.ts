@@ -19,7 +19,7 @@ import { needsOf, servicesAskedBy, unitsStartedBy } from "./askedunits.ts";
 import {
   asksFor,
   type BegunUnit,
-  isServerOfPath,
+  isOfPath,
   isTrigger,
   refuseUnits,
   unitRuns,
@@ -102,6 +102,19 @@ async function processesSince({ name, runtimeDirectory }: Trial, since: Millis):
   return found.map((each, i) => ({ ...each, commandLine: lines[i]! }));
 }
 
+/** A path's task may follow each start, as one that copies a changed configuration does. */
+async function withoutBriefTasks(
+  begun: readonly BegunUnit[],
+  asked: readonly string[],
+): Promise<readonly BegunUnit[]> {
+  const tasks = begun.filter(
+    ({ unit, state }) => state?.type === "oneshot" && isOfPath(state) && !asked.includes(unit),
+  );
+  const isAtWork = ({ state }: BegunUnit): boolean => isPopulated(state!.cgroup);
+  if (tasks.some(isAtWork)) await wait(SETTLE_MS);
+  return begun.filter((each) => !tasks.includes(each) || isAtWork(each));
+}
+
 /** Starts the resource, and returns the units and processes outside its guard that may be its own. */
 export async function suspectsOfStart(trial: Trial): Promise<Suspects> {
   const { cgroup, start, warn } = trial;
@@ -120,8 +133,7 @@ export async function suspectsOfStart(trial: Trial): Promise<Suspects> {
   };
   const ofSystemd = hasSystemd() ? calls : [];
   const asked = (await Promise.all(ofSystemd.map(servicesAskedBy)).catch(unanswered)).flat();
-  const lacksService = trial.script !== null && !isPopulated(cgroup);
-  const all = await unitsBegunSince(before, asked, (state) => lacksService && isServerOfPath(state));
+  const all = await withoutBriefTasks(await unitsBegunSince(before, asked, isOfPath), asked);
   const begun = all.filter(({ unit }) => !isTrigger(unit));
   const { script } = trial;
   const steps = script === null ? [] : stepsOf(await textWithin(scriptOf([script], "")));
@@ -144,7 +156,8 @@ export async function suspectsOfStart(trial: Trial): Promise<Suspects> {
     throw unguarded(await refuseUnits(armed, trial.stopTimeout, before));
   }
   // A database should not start twice merely because its machine is still booting.
-  const isOfBoot = ({ state }: BegunUnit): boolean => state !== undefined && state.wantedBy.length > 0;
+  const isOfBoot = ({ state }: BegunUnit): boolean =>
+    state !== undefined && state.wantedBy.length > 0 && !isOfPath(state);
   const units = isPopulated(cgroup)
     ? begun.filter((each) => asked.includes(each.unit) || !isOfBoot(each))
     : begun;

@@ -43,17 +43,26 @@ test("G14: so is a script whose unit could also have begun by a path unit, or wi
   assert.equal(await property("ActiveState"), "inactive");
 });
 
-test("G14: so is a script that leaves no process, and starts its service by a watched file", async (t) => {
-  await machine.write("/etc/systemd/system/watched.path", "[Path]\nPathExists=/run/watched\n");
-  await machine.write("/etc/systemd/system/watched.service", "[Service]\nExecStart=sleep 2346\n");
-  await machine.run(["systemctl", "start", "watched.path"]);
-  t.after(() => machine.run(["sh", "-c", "rm -f /run/watched; systemctl stop watched.path watched"]));
-  const runs = "pgrep -fx 'sleep 2346'";
-  const start = `: > /run/watched; until ${runs}; do sleep 0.1; done`;
-  const spec = await script(start, "rm -f /run/watched; systemctl stop watched", runs);
-  assert.match(String((await newDriver().ask("start", spec)).value), /write \{unit: watched\.service\}/);
-  assert.equal(await isRunning("sleep 2346"), false);
-});
+for (const [what, type, seconds, helper] of [
+  ["its service", "simple", 2346, ""],
+  ["its service beside a helper", "simple", 2346, "sleep 1000 >/dev/null &"],
+  ["a lasting task", "oneshot", 2346, ""],
+  ["a brief task", "oneshot", 0.7, "sleep 1000 >/dev/null &"],
+] as const)
+  test(`G14: a script that starts ${what} by a watched file ${seconds < 1 ? "runs" : "is refused"}`, async (t) => {
+    await machine.write("/etc/systemd/system/watched.path", "[Path]\nPathChanged=/run/watched\n");
+    const unit = `[Unit]\nStartLimitBurst=0\n[Service]\nType=${type}\nExecStart=sleep ${seconds}\n`;
+    await machine.write("/etc/systemd/system/watched.service", unit);
+    await machine.run(["sh", "-c", ": >/run/watched; systemctl daemon-reload; systemctl start watched.path"]);
+    t.after(() => machine.run(["sh", "-c", "rm -f /run/on; systemctl stop watched.path watched"]));
+    const begun = "until pgrep -fx 'sleep 2346'; do sleep 0.02; done";
+    const start = `: >/run/watched; ${helper} ${seconds < 1 ? "sleep 0.2" : begun}; : >/run/on`;
+    const spec = await script(start, "rm -f /run/on; systemctl stop watched", "[ -e /run/on ]");
+    const { ok, value } = await newDriver().ask("start", spec);
+    assert.equal(ok, seconds < 1, String(value));
+    if (!ok) assert.match(String(value), /watched\.service/);
+    assert.equal(await isRunning("sleep 2346"), false);
+  });
 
 test("G14: with hard proofs, such a script runs", async () => {
   assert.equal((await newDriver().ask("start", await script(...DELEGATING, "hard"))).ok, true);
