@@ -75,7 +75,8 @@ function notesOf(runtime: string, node: string, member: string): Note[] {
   if (notes.length === 0) {
     const advice =
       noted.length === 0
-        ? "run this on the node that `leasehold status` names. For a new disk, start the group first"
+        ? "run this on the node that `leasehold status` names. For a new disk, start the group first. " +
+          "A copy must be detached"
         : `it has a note of ${noted.map(({ name }) => name).join(", ")}`;
     throw new LeaseholdError("refused", `${node} has no note that ${member} is active; ${advice}`);
   }

@@ -10,9 +10,11 @@ const IS_STOCK = /^((\/usr)?\/sbin\/)?fence_\w+$/;
 /** These switch one machine, whatever the outlet. */
 const OF_BMC = /fence_(ipmilan(plus)?|i?drac|ilo\d?(_ssh)?|imm|redfish|amt(_ws)?|rs[ab]|alom)$/;
 
-/** An IPv6 address has several spellings. */
-const hostOf = (address: string): string =>
-  URL.canParse(`x://[${address}]`) ? new URL(`x://[${address}]`).hostname : address.toLowerCase();
+/** An IPv6 address has several spellings, and may stand for one of IPv4. */
+function hostOf(written: string): string {
+  const address = written.replace(/^::ffff:(?=\d+\.)/i, "");
+  return URL.canParse(`x://[${address}]`) ? new URL(`x://[${address}]`).hostname : address.toLowerCase();
+}
 
 /** The further options of `fence-agents` that choose no machine. A site's own agent may use such a name otherwise. */
 const STOCK_MANNER = new RegExp(
