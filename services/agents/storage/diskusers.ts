@@ -59,7 +59,9 @@ async function usersOfClaimed({ number, path }: Disk, at: string, operation: Ope
     type === "overlay" && at !== "/" ? { text: at } : [],
   );
   const which = overlays.length === 0 ? "" : ` (here: ${nameUsers(overlays.toReversed())})`;
-  const others = `an overlay with a layer on it${which}, a sandboxed unit, a program or a driver such as multipath`;
+  const others =
+    `an overlay with a layer on it${which}, a sandboxed unit, a namespace that a file keeps ` +
+    "(see: findmnt -t nsfs), a program or a driver such as multipath";
   return [{ text: `a lazy unmount (see: fuser -vm ${path}${hint}), ${others}` }];
 }
 
