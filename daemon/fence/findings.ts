@@ -1,7 +1,7 @@
 /** What is known of outlets: the ledger's records, and this node's findings that are not in it yet (F10). */
 
 import { isDeepStrictEqual } from "node:util";
-import type { NodeId } from "../../consensus/core/types.ts";
+import type { Millis, NodeId } from "../../consensus/core/types.ts";
 import type { FenceDeviceSpec } from "../../consensus/ledger/devices.ts";
 import {
   afterPass,
@@ -62,6 +62,8 @@ export class Findings {
   #unrecorded: readonly OutletRecord[] = [];
   /** By an agent's path: what this node has seen it do. The ledger has only that its outlets are wrong. */
   readonly lies = new Map<string, string>();
+  /** Likewise by node, until its next test: how long this node's late shot has taken at least. */
+  readonly lateness = new Map<NodeId, Millis>();
 
   /** Below level 4: the last `failures` of each peer. */
   readonly #ofPeers = new Map<NodeId, readonly OutletRecord[]>();
@@ -220,10 +222,11 @@ export class Findings {
     const former = formerOwnerOf(this.#all(), document, recordOf(document, node, outlet, "on"));
     if (former !== null) return describeFormerOwner(node, former);
     const spec = document?.devices?.find(({ name }) => name === outlet.device);
-    const lie = doubt === "wrong" ? this.lies.get(untrustedAgentOf(spec) ?? "") : undefined;
-    return lie === undefined
+    const took = this.lateness.get(node);
+    const cause = this.lies.get(untrustedAgentOf(spec) ?? "") ?? (took && describeLateShot(took));
+    return doubt !== "wrong" || !cause
       ? describeDoubt(node, doubt)
-      : `${lie}, and prove that: leasehold fence test ${node} --really`;
+      : `${cause}, and prove that: leasehold fence test ${node} --really`;
   }
 
   /** Proposes the findings that the ledger lacks, such as those of a split. */
@@ -347,6 +350,10 @@ export class Findings {
 export const adviceAboutOff = (node: NodeId): string =>
   `check that it feeds ${node}. If it is one of two supplies, run: leasehold fence ${node} --on`;
 
+const describeLateShot = (took: Millis): string =>
+  `a shot by it was not read as off for ${Math.floor(took / 1000)} s, and two such shots could leave both machines ` +
+  `off. Give the device timeout: ${2 * Math.ceil(took / 1000)}s and no shorter bound`;
+
 const describeDoubt = (node: NodeId, doubt: Doubt): string =>
   ({
     off: `the outlet also read as off while its node ran; ${adviceAboutOff(node)}`,
@@ -354,7 +361,7 @@ const describeDoubt = (node: NodeId, doubt: Doubt): string =>
       `${node} has kept running when this outlet was off, or a shot by it was late, only pressed the power ` +
       "button, or hit another machine, such as the one that fired, or its agent has read a lost device as off, " +
       "or the nodes reach different devices by its address, or the node has moved to another machine. " +
-      "Correct the document, the cabling or the agent, and prove that: " +
+      "Correct the document, the cabling or the agent, or raise the timeout, and prove that: " +
       `leasehold fence test ${node} --really`,
     unheeded:
       `${node} could outlast this device's "off". For sbd, its daemon must find sbd watch running; ` +

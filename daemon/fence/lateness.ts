@@ -48,6 +48,7 @@ export class Lateness {
 
   /** A test judges these outlets anew, and its reboot shows nothing about an earlier shot. */
   forget(node: NodeId): void {
+    this.#findings.lateness.delete(node);
     for (const shot of this.#shots) if (shot.node === node) this.#drop(shot);
   }
 
@@ -96,8 +97,10 @@ export class Lateness {
         this.#drop(shot);
         if (state === "taken" || (wasFenced && hasBooted)) this.#fail(shot, true);
       } else if (hasBooted) {
-        if (isPair && shot.outlasted >= promptTimeOf(ledger, node))
+        if (isPair && shot.outlasted >= promptTimeOf(ledger, node)) {
+          this.#findings.lateness.set(node, shot.outlasted);
           void this.#findings.note(node, shot.outlets, "wrong");
+        }
         this.#drop(shot);
       } else if (Math.abs(wallClock() - firedAt) > LANDING_MS) this.#drop(shot);
     }

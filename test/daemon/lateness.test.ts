@@ -28,6 +28,7 @@ async function afterShot(t: TestContext, status: number) {
   await boot().fencing.power({ ...order, action: "status" });
   await boot().fencing.power(order);
   const together = { ...heldWorld().ledger, document: ledger.document };
+  const said: string[] = [];
   /** What the next daemon finds once alpha is heard from that boot. */
   async function foundAfter(bootId: string) {
     const { fencing } = boot();
@@ -35,14 +36,17 @@ async function afterShot(t: TestContext, status: number) {
     Object.assign(state, { boot: bootId, incarnation: currentSession(together, alpha)!.id.incarnation });
     for (const _ of [1, 2]) fencing.late.follow(together);
     await fencing.late.saved;
-    return fencing.findings.of(alpha, outlet);
+    const found = fencing.findings.of(alpha, outlet);
+    if (fencing.findings.lateness.has(alpha)) said.push(fencing.findings.describe(alpha, outlet, "wrong"));
+    return found;
   }
-  return { state, boot, together, journal, agent, foundAfter };
+  return { state, boot, together, journal, agent, foundAfter, said };
 }
 
 test("F10: a pair distrusts an outlet that has taken a shot and stayed on, once its node has booted", async (t) => {
-  const { foundAfter } = await afterShot(t, 0);
+  const { foundAfter, said } = await afterShot(t, 0);
   assert.deepEqual([await foundAfter("first"), await foundAfter("second")], [null, "wrong"]);
+  assert.match(said.join(), /not read as off for 2 s.*timeout: 4s/);
 });
 
 test("F10: so it does if the shooter has lost power during its order", async (t) => {
