@@ -173,6 +173,27 @@ test("a script that does nothing because its unit is masked does not count as ru
   await runner.stop(spec.name, 0);
 });
 
+test("a script that does nothing because its program is missing does not count as running", async () => {
+  const program = `${WORK}/program`;
+  for (const [shell, head] of [
+    ["sh", `test -x ${program} || exit 0`],
+    ["bash", `[ -f ${program} ] || exit 0`],
+  ]) {
+    const silent = `${WORK}/silent`;
+    const text = `#!/bin/${shell}\n${head}\n[ -f ${WORK}/silent.pid ] && exit 0\nexit 3\n`;
+    writeFileSync(silent, text, { mode: 0o755 });
+    for (const each of [program, `${silent}.pid`]) rmSync(each, { force: true });
+    const spec = specOf(`lsb: ${silent}`);
+    const found = await runner.probe(spec);
+    assert.match(`${found?.type}: ${found?.why}`, /^unfit: .*does nothing without \S+program/);
+    assert.equal(await runner.probe({ ...spec, position: 1 }), null, "an earlier member may bring it");
+    await assert.rejects(start(spec), /does nothing without/);
+    await runner.stop(spec.name, 0);
+    for (const each of [program, `${silent}.pid`]) writeFileSync(each, "", { mode: 0o755 });
+    assert.equal((await runner.probe(spec))?.type, "active");
+  }
+});
+
 test("X3: a probe that hangs or fails does not end the finding of an active resource", async () => {
   const spec = specOf(`lsb: ${script}, args: [${WORK}/it], monitor: {timeout: 1s}`);
   for (const status of ["sleep 30", "exit 4"]) {
