@@ -12,9 +12,10 @@ import { bootNow } from "../../../network/kernel/clock.ts";
 import { unguarded } from "../../resources.ts";
 import { isPopulated } from "../cgroup.ts";
 import { Queues } from "../spawnqueue.ts";
-import { hasSystemd } from "../systemctl.ts";
+import { hasBootedBy, hasSystemd } from "../systemctl.ts";
 import { scopesOf, tagOf } from "../tags.ts";
 import { monotonicNow } from "../unit.ts";
+import { startsAtBoot } from "../unitstate.ts";
 import { needsOf, servicesAskedBy, unitsStartedBy } from "./askedunits.ts";
 import {
   asksFor,
@@ -67,6 +68,9 @@ export const trials = new Queues();
 
 /** How long a server may take to act on a request. A process that ends sooner is no service. */
 const SETTLE_MS: Millis = 1000;
+/** A task that a changed file has set off is a service if it lasts longer. */
+const TASK_MS: Millis = 20_000;
+const TASK_PAUSE_MS: Millis = 50;
 
 interface Suspect extends Placed {
   readonly launcher: Launcher | undefined;
@@ -102,6 +106,22 @@ async function processesSince({ name, runtimeDirectory }: Trial, since: Millis):
   return found.map((each, i) => ({ ...each, commandLine: lines[i]! }));
 }
 
+/** A database should not start twice merely because its machine is still booting. */
+async function withoutBoot(
+  begun: readonly BegunUnit[],
+  asked: readonly string[],
+  calledAt: Millis,
+): Promise<readonly BegunUnit[]> {
+  const wanted = begun.filter(
+    ({ unit, state }) =>
+      state !== undefined && state.wantedBy.length > 0 && !isOfPath(state) && !asked.includes(unit),
+  );
+  // After the boot, what wants a unit may be a task that the start has set off.
+  const isOver =
+    wanted.some(({ state }) => !startsAtBoot(state!)) && (await hasBootedBy(calledAt).catch(() => true));
+  return begun.filter((each) => !wanted.includes(each) || (isOver && !startsAtBoot(each.state!)));
+}
+
 /** A path's task may follow each start, as one that copies a changed configuration does. */
 async function withoutBriefTasks(
   begun: readonly BegunUnit[],
@@ -111,7 +131,7 @@ async function withoutBriefTasks(
     ({ unit, state }) => state?.type === "oneshot" && isOfPath(state) && !asked.includes(unit),
   );
   const isAtWork = ({ state }: BegunUnit): boolean => isPopulated(state!.cgroup);
-  if (tasks.some(isAtWork)) await wait(SETTLE_MS);
+  for (const end = bootNow() + TASK_MS; tasks.some(isAtWork) && bootNow() < end;) await wait(TASK_PAUSE_MS);
   return begun.filter((each) => !tasks.includes(each) || isAtWork(each));
 }
 
@@ -155,12 +175,7 @@ export async function suspectsOfStart(trial: Trial): Promise<Suspects> {
     await trial.stop().catch(() => {});
     throw unguarded(await refuseUnits(armed, trial.stopTimeout, before));
   }
-  // A database should not start twice merely because its machine is still booting.
-  const isOfBoot = ({ state }: BegunUnit): boolean =>
-    state !== undefined && state.wantedBy.length > 0 && !isOfPath(state);
-  const units = isPopulated(cgroup)
-    ? begun.filter((each) => asked.includes(each.unit) || !isOfBoot(each))
-    : begun;
+  const units = isPopulated(cgroup) ? await withoutBoot(begun, asked, calledAt) : begun;
   const { processes, launcher = await orderedSupervisor(trial, seen, beganAt) } = await workOfServers(
     trial,
     texts,

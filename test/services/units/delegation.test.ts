@@ -47,22 +47,35 @@ for (const [what, type, seconds, helper] of [
   ["its service", "simple", 2346, ""],
   ["its service beside a helper", "simple", 2346, "sleep 1000 >/dev/null &"],
   ["a lasting task", "oneshot", 2346, ""],
-  ["a brief task", "oneshot", 0.7, "sleep 1000 >/dev/null &"],
+  ["a brief task", "oneshot", 3, "sleep 1000 >/dev/null &"],
 ] as const)
-  test(`G14: a script that starts ${what} by a watched file ${seconds < 1 ? "runs" : "is refused"}`, async (t) => {
+  test(`G14: a script that starts ${what} by a watched file ${seconds < 20 ? "runs" : "is refused"}`, async (t) => {
     await machine.write("/etc/systemd/system/watched.path", "[Path]\nPathChanged=/run/watched\n");
     const unit = `[Unit]\nStartLimitBurst=0\n[Service]\nType=${type}\nExecStart=sleep ${seconds}\n`;
     await machine.write("/etc/systemd/system/watched.service", unit);
     await machine.run(["sh", "-c", ": >/run/watched; systemctl daemon-reload; systemctl start watched.path"]);
     t.after(() => machine.run(["sh", "-c", "rm -f /run/on; systemctl stop watched.path watched"]));
     const begun = "until pgrep -fx 'sleep 2346'; do sleep 0.02; done";
-    const start = `: >/run/watched; ${helper} ${seconds < 1 ? "sleep 0.2" : begun}; : >/run/on`;
+    const start = `: >/run/watched; ${helper} ${seconds < 20 ? "sleep 0.2" : begun}; : >/run/on`;
     const spec = await script(start, "rm -f /run/on; systemctl stop watched", "[ -e /run/on ]");
     const { ok, value } = await newDriver().ask("start", spec);
-    assert.equal(ok, seconds < 1, String(value));
+    assert.equal(ok, seconds < 20, String(value));
     if (!ok) assert.match(String(value), /watched\.service/);
     assert.equal(await isRunning("sleep 2346"), false);
   });
+
+test("G14: so is one whose watched file sets off a task that wants its service", async (t) => {
+  const write = (unit: string, text: string) => machine.write(`/etc/systemd/system/${unit}`, text);
+  await write("pull.path", "[Path]\nPathChanged=/run/pull\n");
+  await write("pull.service", "[Unit]\nWants=pulled.service\n[Service]\nType=oneshot\nExecStart=true\n");
+  await write("pulled.service", "[Service]\nExecStart=sleep 2347\n");
+  await machine.run(["sh", "-c", ": >/run/pull; systemctl daemon-reload; systemctl start pull.path"]);
+  t.after(() => machine.run(["systemctl", "stop", "pull.path", "pulled"]));
+  const runs = "pgrep -fx 'sleep 2347'";
+  const start = `: >/run/pull; sleep 1000 >/dev/null & until ${runs}; do sleep 0.02; done`;
+  const { value } = await newDriver().ask("start", await script(start, "systemctl stop pulled", runs));
+  assert.match(String(value), /write \{unit: pulled\.service\}/);
+});
 
 test("G14: with hard proofs, such a script runs", async () => {
   assert.equal((await newDriver().ask("start", await script(...DELEGATING, "hard"))).ok, true);
