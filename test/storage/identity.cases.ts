@@ -456,6 +456,15 @@ echo naa.${id} >${own}/wwid; mount --bind ${own} ${real}`);
   t.after(() => sh(`umount ${real}`));
 }
 
+test("X8: a refusal names the WWID that two disks share", async (t) => {
+  const [one, two] = [await newDisk("tgt1"), await newDisk("tgt2")];
+  for (const each of [one, two]) await withId(t, each, "6000");
+  await sh(`mkdir stranger; mount ${two} stranger`);
+  t.after(() => sh("umount stranger"));
+  const found = await runner.probe(memberOn("tgt.data", one));
+  assert.match(found?.why ?? "", /stranger.*has the same WWID, naa.6000; if it is another disk/);
+});
+
 test("X10: a Btrfs is known by the ids of its devices", { skip: noBtrfs }, async (t) => {
   await sh("truncate -s 120M leg1.img leg2.img");
   const [one, two] = [await attach("leg1.img"), await attach("leg2.img")];

@@ -2,7 +2,15 @@
 import { readlinkSync } from "node:fs";
 import type { Operation } from "../resources/agent.ts";
 import { type Disk, isClaimed, loopsOn } from "./disks.ts";
-import { devicesWithin, type Extent, extentOf, extentOfFile, fileOf, isInFile } from "./media.ts";
+import {
+  describeSharedId,
+  devicesWithin,
+  type Extent,
+  extentOf,
+  extentOfFile,
+  fileOf,
+  isInFile,
+} from "./media.ts";
 import { listMounts } from "./mounts.ts";
 import { isSharedInGroup, type Place } from "./ownmount.ts";
 import { mountsOver, nameUsers, type User, usersOf, usersOfUnmounted, writersOf } from "./users.ts";
@@ -36,7 +44,11 @@ export async function usersOfBlocks(
   const extents = await underEveryPath(blocks, operation);
   for (const extent of extents) {
     const mounts = await mountsOver(extent, operation);
-    if (mounts.length > 0) return mounts;
+    if (mounts.length > 0)
+      return mounts.map((each) => {
+        const shared = own && describeSharedId(own.number, each.mount.number);
+        return shared ? { ...each, text: `${each.text}, which ${shared}` } : each;
+      });
   }
   // Containers on one kernel share a file by a loop device for each, and see those of the others.
   const all = isInFile(blocks) && !isImage && isContainer() ? [] : extents.flatMap(devicesWithin);

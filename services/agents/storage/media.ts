@@ -53,7 +53,7 @@ export function extentOf(number: string): Extent {
     return [...extentOf(of(`slaves/${path}/dev`)), ...(part ? [`partition ${part}`] : [])];
   if (mapped !== "") return [`mapped ${mapped}`];
   // The other forms are made of a model and a serial number, which virtual disks often share.
-  const wwid = of("wwid") || of("device/wwid");
+  const wwid = wwidOf(number);
   return [/^(naa|eui|uuid)\./.test(wwid) ? `wwid ${wwid}` : UNNAMED + number];
 }
 
@@ -70,6 +70,19 @@ export function devicesWithin(extent: Extent): Disk[] {
 }
 
 export const overlap = (a: Extent, b: Extent): boolean => a.every((step, i) => step === (b[i] ?? step));
+
+const wwidOf = (number: string): string =>
+  attribute(`/sys/dev/block/${number}/wwid`) || attribute(`/sys/dev/block/${number}/device/wwid`);
+
+/** Continues the name of a device that only its WWID makes one disk with another. tgt gives each server the same. */
+export function describeSharedId(...numbers: readonly [string, string]): string | null {
+  const [one = "", other = ""] = numbers.map((number) =>
+    attribute(`/sys/dev/block/${number}/partition`) ? attribute(`/sys/dev/block/${number}/../dev`) : number,
+  );
+  return one !== other && wwidOf(one) !== "" && wwidOf(one) === wwidOf(other)
+    ? `has the same WWID, ${wwidOf(one)}; if it is another disk, give it an id of its own`
+    : null;
+}
 
 /** Whether two extents that do not overlap are known to be different blocks, as a disk and its clone are. */
 export function areApart([a = "", inA = ""]: Extent, [b = "", inB = ""]: Extent): boolean {

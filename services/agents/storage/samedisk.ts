@@ -2,7 +2,7 @@
 import type { RunProgram } from "../resources/agent.ts";
 import { findSource } from "./disks.ts";
 import { textOf } from "./kernelfiles.ts";
-import { areApart, type Extent, extentOf, extentOfFile, fileOf, overlap } from "./media.ts";
+import { areApart, describeSharedId, type Extent, extentOf, extentOfFile, fileOf, overlap } from "./media.ts";
 
 interface Identity {
   readonly path: string;
@@ -67,8 +67,9 @@ export async function takenBy(
   const own = await identityOf(name, run);
   for (const { group, disk } of others) {
     const other = own && (await identityOf(disk, run));
-    if (areNested(name, disk) || (own && other && (await areOne(own, other, run))))
-      return describe(name, disk, group);
+    if (!areNested(name, disk) && !(own && other && (await areOne(own, other, run)))) continue;
+    const shared = own && other && describeSharedId(own.number, other.number);
+    return describe(name, disk, group) + (shared ? `. It ${shared}` : "");
   }
   return null;
 }

@@ -101,7 +101,7 @@ export async function deviceMounts(operation: Operation): Promise<Mounter[]> {
 }
 
 /** The mounts that reach these blocks by any device: a second path, a partition or a loop device. */
-export async function mountsOver(extent: Extent, operation: Operation): Promise<User[]> {
+export async function mountsOver(extent: Extent, operation: Operation): Promise<Mounter[]> {
   const reaches = ({ mount }: Mounter) =>
     devicesOf(mount).some((number) => overlap(extent, extentOf(number)));
   const here = mountsHere().filter(reaches);
