@@ -34,6 +34,8 @@ export interface Measures {
   readonly services: number;
   /** Those of them that are units. */
   readonly units?: number;
+  /** What applications' leases take in the store. */
+  readonly leaseBytes?: number;
 }
 
 /** The record of the start on the disk, the Open and the Adopt. */
@@ -43,7 +45,17 @@ const SYNCS = { ahead: 2, inGap: 7 };
 /** For the gate, the leftovers, the watch, the interfaces' faults, the patrol and the local switch. */
 const LISTINGS = 7;
 /** The work of a handover, in rehearsals. */
-const WORK = { fixed: 2.5, store: 1.5, member: 0.0003, served: 0.0016, group: 0.011, service: 0.5 };
+const WORK = {
+  fixed: 2.5,
+  store: 1.5,
+  member: 0.0003,
+  served: 0.0016,
+  group: 0.011,
+  service: 0.5,
+  byte: 1e-6,
+};
+/** Those of a lease beside its texts. */
+const LEASE_BYTES = 60;
 /** An older release rewrites the units' drop-ins, and waits for a reload of systemd before it guards them. */
 const RELOAD_MS = 1000;
 /** An older release runs its code for the first time in the gap. */
@@ -53,7 +65,8 @@ export function expectedGap(measures: Measures): Millis {
   const { loading, rehearsal, opensAhead, commit, sync, election, members, groups, served, services } =
     measures;
   const size = WORK.member * members + WORK.group * groups + WORK.served * served;
-  const work = WORK.fixed + size + WORK.service * services + (opensAhead ? 0 : WORK.store + size);
+  const store = WORK.store + size + WORK.byte * (measures.leaseBytes ?? 0);
+  const work = WORK.fixed + size + WORK.service * services + (opensAhead ? 0 : store);
   const waits = COMMITS * commit + (opensAhead ? SYNCS.ahead : SYNCS.inGap) * sync;
   const reload = rehearsal === null && (measures.units ?? 0) > 0 ? RELOAD_MS : 0;
   const listings = LISTINGS * (measures.listing ?? 0);
@@ -84,10 +97,12 @@ export const foreignShare = (
 export const expectedWithoutApi = (gap: Millis, opensAhead: boolean): Millis => (opensAhead ? 3 : 2) * gap;
 
 export function sizeOf(
-  { document, leases }: Ledger,
+  { document, leases, appLeases }: Ledger,
   self: NodeId,
-): Pick<Measures, "members" | "groups" | "served" | "services" | "units"> {
-  const size = { members: 0, groups: 0, served: 0, services: 0, units: 0 };
+): Pick<Measures, "members" | "groups" | "served" | "services" | "units" | "leaseBytes"> {
+  const size = { members: 0, groups: 0, served: 0, services: 0, units: 0, leaseBytes: 0 };
+  for (const { name, owner, note } of appLeases.values())
+    size.leaseBytes += LEASE_BYTES + Buffer.byteLength(name + owner + note);
   for (const { name, members } of document?.groups ?? []) {
     const lease = leases.get(name);
     size.members += members.length;

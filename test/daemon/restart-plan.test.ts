@@ -5,7 +5,7 @@ import type { NodeId } from "../../consensus/core/types.ts";
 import { PHRASES } from "../../consensus/ledger/causes.ts";
 import { RESTART_TURN, turnOwner } from "../../consensus/ledger/query.ts";
 import type { ClusterDocument, GroupSpec } from "../../consensus/ledger/types.ts";
-import { asFollower, expectedGap, foreignShare, typicalOf } from "../../daemon/restart/estimate.ts";
+import { asFollower, expectedGap, foreignShare, sizeOf, typicalOf } from "../../daemon/restart/estimate.ts";
 import { hazardOf, mayBeShot, starvedWatchdogs } from "../../daemon/restart/hazards.ts";
 import {
   describeCost,
@@ -123,6 +123,17 @@ test("H3: the cost says that a group stays down while a member is active on anot
   const { revision } = world.ledger;
   world.done({ type: "ready", session: session("gamma"), revision, guard: true, reason: "", unfit });
   assert.match(costOf(facts(TOO_LONG)), /web then stays down while a member is active on gamma$/);
+});
+
+test("H2: applications' leases count if the store is opened in the gap", () => {
+  const text = "字".repeat(240);
+  const appLeases = new Map(
+    Array.from({ length: 8000 }, (_, i) => [`${i}`, { name: text, owner: "", note: text }]),
+  );
+  const size = sizeOf({ document: null, appLeases } as never, "alpha" as never);
+  const measures = { ...size, loading: 300, rehearsal: 30, commit: 2, sync: 1, election: 0 };
+  const fitting = [true, false].map((opensAhead) => fits(expectedGap({ ...measures, opensAhead }), 1000));
+  assert.deepEqual(fitting, [true, false]);
 });
 
 test("H2: the addresses of containers count in the estimate, and the node's own count once", () => {
