@@ -48,6 +48,17 @@ test("X11: a keeper takes each path to its disk, and no clone", async (t) => {
   assert.ok(await isFree(clone));
 });
 
+test("X11: a keeper takes its disk under another id, if no device has the recorded one", async (t) => {
+  const first = await newDisk("gateway");
+  const [second, stranger] = [await attach("gateway.img"), await newDisk("stranger")];
+  await withIds(t, { [first]: "naa.600c", [second]: "naa.600c", [stranger]: "naa.600d" });
+  withPrograms(t, "gateway", { multipath: "echo 'find_multipaths \"strict\"'" });
+  await reserveById("gateway", first);
+  await untilFree(first, false);
+  if (!isContainer) await untilFree(second, false);
+  assert.ok(await isFree(stranger));
+});
+
 for (const isWanted of [true, false])
   test(`X11: a keeper ${isWanted ? "leaves a new path to multipath" : "takes a blacklisted path"}`, async (t) => {
     const name = `wanted-${isWanted}`;

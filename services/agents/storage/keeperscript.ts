@@ -176,15 +176,18 @@ sub is_other_path {
   my ($own, $named) = map { join ' ', ids($_), of($_, 'start'), of($_, 'size'), of($_, 'dm/uuid') } @both;
   return $own eq $named;
 }
+# Two gateways may give one disk two ids, so another id means a clone only beside the original. A witness has no name.
+sub is_id_enough { $wwid && (%with_id || $name eq '') }
 sub take {
   my ($path, $is_log) = @_;
   my $disk = number($path) or return;
   return if !of($disk, 'size') || is_held($disk) || is_layered($disk);
-  return if !$is_log && $wwid && grep { $_ ne $wwid } ids($disk);
+  my $has_other_id = $wwid && grep { $_ ne $wwid } ids($disk);
+  return if !$is_log && $has_other_id && is_id_enough();
   my $key = key_of($disk);
   return if may_be_path($disk) // !$kept{$key};
   # Name and id suffice. The disk may have got a new file system while this node was off.
-  $is_ours{$key} = 1 if $wwid && ids($disk) && ($path eq $name || is_other_path($disk));
+  $is_ours{$key} = 1 if $wwid && !$has_other_id && ids($disk) && ($path eq $name || is_other_path($disk));
   return if !$is_log && !is_ours($path);
   $wanted{$key} = 1;
   # The open of a new device waits for the kernel's read of its partition table.
@@ -196,7 +199,7 @@ sub devices_with { said('blkid', '-c', '/dev/null', '-o', 'device', '-t', $_[0])
 # Without an id, a device with the UUID may be a clone, so it counts only if the name may mean it, or leads to none.
 sub search {
   return $tag && !-e $name ? said('findfs', $tag) : '' if !$may_search;
-  return '' if $wwid || $name =~ /drbd/ || %wanted && $type ne 'btrfs' && $name =~ ${FIXED_NAME};
+  return '' if $name =~ /drbd/ || ($wwid ? is_id_enough() : %wanted && $type ne 'btrfs' && $name =~ ${FIXED_NAME});
   return undef if $is_unsure;
   return devices_with("UUID=$uuid") // ($is_unsure ? undef : join "\n", "/dev/disk/by-uuid/$uuid", @found);
 }
