@@ -35,6 +35,8 @@ function choosesMachine(
   if (MANNER.test(name)) return false;
   if (agent !== "" && !IS_STOCK.test(agent)) return true;
   if (name === "ssh_options") return /(^|\s)-[FJp]|proxy|hostname|port[= ]/i.test(value);
+  // That is the BMC itself.
+  if (name === "target") return Number(value) !== 0x20;
   // The first unit is the default, and only a BMC with one system works without naming it.
   if (name === "switch") return Number(value) !== 1;
   if (name === "systems_uri") return neighbours.every(({ options }) => options?.systems_uri !== undefined);
@@ -68,7 +70,7 @@ export function physicalKeyOf({ devices = [] }: ClusterDocument, { device, outle
   return JSON.stringify([
     address && hostOf(address),
     port,
-    choices.sort(),
+    choices.map(([name, value]) => [name, (name === "target" && Number(value)) || value]).sort(),
     login,
     hasOutlets && plainOutlet(outlet),
   ]);

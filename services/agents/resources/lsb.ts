@@ -51,7 +51,7 @@ export function lsbAgent(resource: Resource): ResourceAgent {
   const masked = `${subject} does nothing while ${unit} is masked; unmask that unit, and disable it`;
   async function monitor({ run }: Operation): Promise<Health> {
     const { status, summary, output } = await call(run, "status");
-    if (/^\W*usage:/im.test(output))
+    if (/^\W*usage:.*(\n.*)?\b(start|stop)\b/im.test(output))
       return {
         state: "failed",
         why: `${subject} answers status with its usage; ${PHRASES["wrong-here"]}`,
