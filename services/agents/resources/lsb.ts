@@ -5,7 +5,6 @@ import { setTimeout as wait } from "node:timers/promises";
 import type { Resource } from "../../port.ts";
 import { isLasting, PHRASES, ResourceError, wrongHere } from "../../resources.ts";
 import { isPopulated } from "../cgroup.ts";
-import { plain } from "../checks/answers.ts";
 import { realPathOf } from "../storage/kernelfiles.ts";
 import { hasSystemd } from "../systemctl.ts";
 import { type Health, type Operation, type ResourceAgent, type RunProgram, works } from "./agent.ts";
@@ -23,16 +22,13 @@ const LASTING = [2, 3, 4, 5, 6];
 const PATIENCE = 0.75;
 const PAUSE_MAX_MS = 1000;
 
+/** Many begin with `test -x $DAEMON || exit 0`. That looks like any silent success, so it must count as one (X1). */
+const IF_SILENT =
+  " and printed nothing, as a script also does whose program or configuration is missing here";
+
 /** Scripts for heartbeat may always exit with 0, because it read their text. */
 const saysStopped = (output: string): boolean =>
   /\b(stopped|not running)\b/i.test(output) && !/(?<!not )\b(running|OK)\b/i.test(output);
-
-/** Debian's scripts begin with `test -x $DAEMON || exit 0`. This prints the file whose lack has ended the script so. */
-const LACKS = String.raw`grep -Eq '^(test|\[) +-[xfrse] .*\|\| *exit( 0)? *$' "$1" || exit 0
-shell=$(sed -nE '1s,^#! ?((/usr)?/bin/(ba|da)?sh)( .*)?$,\1,p' "$1")
-file=$(PS4='+ ' "$shell" -x "$@" 2>&1 | tail -n 2 | tr -d "'" |
-  sed -nE 'N; s/^\+ (test|\[) -[xfrse] (\/[^ ]*)( \])?\n\+ exit( 0)?$/\2/p')
-[ -e "$file" ] || printf %s "$file"`;
 
 /** A fenced holder would start such a script again, beside its successor (R15). */
 function startAtBoot(resource: Resource): string | null {
@@ -59,18 +55,10 @@ export function lsbAgent(resource: Resource): ResourceAgent {
       };
     // Debian's init-functions then end the script with 0, whatever the action.
     if (status === 0 && output === "" && isMasked()) return { state: "failed", why: masked };
-    const traced = ["sh", "-c", LACKS, "status", lsbProgram(subject), ...args, "status"];
-    const lacks = status === 0 && output === "" ? (await run(traced, DIRECT)).output : "";
-    if (lacks.startsWith("/"))
-      return {
-        state: "failed",
-        why: `${subject} does nothing without ${plain(lacks)}; ${PHRASES["wrong-here"]}`,
-        cause: "wrong-here",
-      };
     const isStopped = status === 0 ? saysStopped(output) : NOT_RUNNING.includes(status ?? 4);
     return {
       state: isStopped ? "stopped" : status === 0 ? "running" : "failed",
-      why: `${subject} status ${summary}`,
+      why: `${subject} status ${summary}${status === 0 && output === "" ? IF_SILENT : ""}`,
     };
   }
   async function stop(operation: Operation, run: RunProgram): Promise<void> {
@@ -85,8 +73,10 @@ export function lsbAgent(resource: Resource): ResourceAgent {
     }
     let isRepeated = false;
     // Many scripts only send a signal, and return while the service still saves its data.
-    for (let pause = 50; works(await monitor(operation)); pause = Math.min(2 * pause, PAUSE_MAX_MS)) {
-      if (performance.now() > until) throw new Error(`${subject} still runs after its stop`);
+    for (let pause = 50; ; pause = Math.min(2 * pause, PAUSE_MAX_MS)) {
+      const health = await monitor(operation);
+      if (!works(health)) return;
+      if (performance.now() > until) throw new Error(`${subject} still runs after its stop: ${health.why}`);
       // It is not in its cgroup, so it may have been started by hand just after the stop.
       if (pause === PAUSE_MAX_MS && !isRepeated && !isPopulated(operation.cgroup)) {
         isRepeated = true;

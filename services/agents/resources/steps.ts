@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { messageOf } from "../../../errors.ts";
 import { bootNow } from "../../../network/kernel/clock.ts";
-import { mountedNameOf } from "../../disknames.ts";
+import { diskNameOf, mountedNameOf } from "../../disknames.ts";
 import type { ResourceSpec } from "../../port.ts";
 import { causeOf, isLasting, ResourceError, unguarded, wrongHere } from "../../resources.ts";
 import { unitsStartedBy } from "../delegation/askedunits.ts";
@@ -247,6 +247,20 @@ export function thawingIfSlow(deps: StepDeps, name: string, stopped: Promise<voi
   return stopped.finally(() => clearTimeout(timer));
 }
 
+/**
+ * An agent that has lost its configuration or program answers a stop with 0, and a probe with "stopped". Only its
+ * recurring monitor tells (X1). Of storage, the kernel's word counts.
+ */
+async function requireAbleToStop(deps: StepDeps, record: Marked, probed: Health): Promise<void> {
+  const { spec } = record;
+  if (spec.kind !== "ocf" || spec.reliesOnGuard || diskNameOf(spec) !== "") return;
+  const { cause, why } = isLasting(probed.cause) ? probed : await examine(deps, record, "monitor");
+  if (isLasting(cause))
+    throw new Error(
+      `its stop may have done nothing, because ${why}. Put back what it lacks, and the stop goes on`,
+    );
+}
+
 /** Throws unless nothing is left. A `timeout` of 0 stands for the recorded one. */
 export async function stopResource(deps: StepDeps, name: string, timeout: Millis): Promise<void> {
   const record = deps.records.get(name);
@@ -277,6 +291,7 @@ export async function stopResource(deps: StepDeps, name: string, timeout: Millis
   if (health.state !== "stopped" && !cannotSay)
     throw new Error(`it is still there after its stop: ${health.why}`);
   if (spec.onlyProcesses) await killProcesses();
+  else if (phase === "up" || phase === "stopping") await requireAbleToStop(deps, record, health);
   await resumed;
   await requestsNoted(name);
   const asked = unitsOnlyOf(deps.records, name);

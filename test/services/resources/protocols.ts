@@ -130,7 +130,8 @@ test("a monitor that hangs round after round runs once at a time, dies with its 
     assert.match(exits.at(-1)!, /monitor did not end within 1500 ms/);
     assert.deepEqual(
       lines("pids").map((pid) => identify(Number(pid))),
-      Array(round).fill(null),
+      // The stop between the rounds asks once more (X1).
+      Array(2 * round - 1).fill(null),
     );
   }
 });
@@ -173,25 +174,26 @@ test("a script that does nothing because its unit is masked does not count as ru
   await runner.stop(spec.name, 0);
 });
 
-test("a script that does nothing because its program is missing does not count as running", async () => {
-  const program = `${WORK}/program`;
-  for (const [shell, head] of [
-    ["sh", `test -x ${program} || exit 0`],
-    ["bash", `[ -f ${program} ] || exit 0`],
-  ]) {
-    const silent = `${WORK}/silent`;
-    const text = `#!/bin/${shell}\n${head}\n[ -f ${WORK}/silent.pid ] && exit 0\nexit 3\n`;
-    writeFileSync(silent, text, { mode: 0o755 });
-    for (const each of [program, `${silent}.pid`]) rmSync(each, { force: true });
-    const spec = specOf(`lsb: ${silent}`);
-    const found = await runner.probe(spec);
-    assert.match(`${found?.type}: ${found?.why}`, /^unfit: .*does nothing without \S+program/);
-    assert.equal(await runner.probe({ ...spec, position: 1 }), null, "an earlier member may bring it");
-    await assert.rejects(start(spec), /does nothing without/);
-    await runner.stop(spec.name, 0);
-    for (const each of [program, `${silent}.pid`]) writeFileSync(each, "", { mode: 0o755 });
-    assert.equal((await runner.probe(spec))?.type, "active");
+test("X1: a script that does nothing without its program is not stopped, and the reason says so", async () => {
+  const spec = specOf(`lsb: ${script}, args: [${WORK}/it], stopTimeout: 8s`);
+  await start(spec);
+  for (const action of ["status", "stop"]) on(action, "exit 0");
+  await assert.rejects(runner.stop(spec.name, 0), /printed nothing, as a script also does whose program/);
+  for (const action of ["status", "stop"]) on(action, "");
+  await runner.stop(spec.name, 0);
+});
+
+test("X1: nor is the resource of an agent that has lost its configuration, though it says so", async () => {
+  const spec = { ...thing(), reliesOnGuard: false };
+  await start(spec);
+  on("stop", "exit 0");
+  for (const monitor of ["exit 5", '[ "$OCF_RESKEY_CRM_meta_interval" = 0 ] && exit 7; exit 5']) {
+    on("monitor", monitor);
+    await assert.rejects(runner.stop(spec.name, 0), /its stop may have done nothing/);
   }
+  for (const action of ["monitor", "stop"]) on(action, "");
+  await runner.stop(spec.name, 0);
+  assert.ok(!existsSync(`${WORK}/it/there`));
 });
 
 test("X3: a probe that hangs or fails does not end the finding of an active resource", async () => {
