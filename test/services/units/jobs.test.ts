@@ -20,6 +20,18 @@ for (const call of [`systemd-run --wait ${WORK}`, `systemd-run -qP -u named ${WO
     await until("the end of its unit", async () => !(await has("/run/systemd/transient/waiter.service")));
   });
 
+test("G13: so does a task whose unit is masked or rewritten meanwhile", async () => {
+  for (const change of ["ln -sf /dev/null task.service", "sed -i s/oneshot/simple/ task.service"]) {
+    await install("task", "oneshot");
+    await machine.run(["systemctl", "daemon-reload"]);
+    await startJob("systemctl start task; true");
+    await machine.run(["sh", "-c", `cd /etc/systemd/system; ${change}; systemctl daemon-reload; sleep 2`]);
+    await endJob("KILL");
+    await machine.run(["rm", "/etc/systemd/system/task.service"]);
+    await until(`the work's end after ${change}`, async () => !(await works()));
+  }
+});
+
 test("G13: so does each task that its start waits for, however the call names it", async () => {
   const remains = `[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=${WORK}`;
   const units = {

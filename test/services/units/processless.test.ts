@@ -242,6 +242,20 @@ test("G8: a restart by hand that fails does not hide a failed stop", async () =>
   await machine.run(["systemctl", "reset-failed"]);
 });
 
+test("G8: a unit that is masked meanwhile has not stopped, because systemd drops its stop command", async (t) => {
+  await prepare("mv /etc/systemd/system/exported.service /lib/systemd/system; systemctl daemon-reload");
+  t.after(() =>
+    machine.run(["sh", "-c", "systemctl unmask exported; rm /lib/systemd/system/exported.service"]),
+  );
+  const driver = newDriver();
+  await driver.ask("start", { unit: "exported.service" });
+  await machine.run(["systemctl", "mask", "--now", "exported"]);
+  assert.match(String((await driver.ask("stop")).value), /^exported.service is masked or gone/);
+  assert.equal(await has("/run/closed"), false);
+  await machine.run(["systemctl", "unmask", "exported"]);
+  assert.equal((await driver.ask("stop")).ok, true);
+});
+
 test("G8: a script of the default type that leaves no process must stop it too", async () => {
   await prepare(": > busy");
   const text = EXPORT.replace("Type=oneshot\n", "").replace(/ExecStart=.*/, "ExecStart=/bin/sleep 0.5");
