@@ -465,6 +465,34 @@ test("X8: a refusal names the WWID that two disks share", async (t) => {
   assert.match(found?.why ?? "", /stranger.*has the same WWID, naa.6000; if it is another disk/);
 });
 
+test("X10, X12: a second id hides neither the disk nor its mount, and a clone is none of it", async (t) => {
+  const own = await newDisk("gate");
+  await sh("cp gate.img gate-clone.img; mkdir gate");
+  const [second, clone] = [await attach("gate.img"), await attach("gate-clone.img")];
+  for (const [at, each] of [own, second, clone].entries()) await withId(t, each, `700${at}`);
+  const member = memberOn("gate.data", own);
+  const known = await identityIn(member);
+  const useWith = async (device: string) => {
+    await sh(`mount ${device} gate; sync -f gate`);
+    return (await runner.survey(member, { sought: [known], isKnown: true }).finally(() => sh("umount gate")))
+      .use;
+  };
+  // Twice, or its superblock would equal the disk's after one mount of each within a second.
+  for (const _ of [1, 2]) assert.equal(await useWith(clone), undefined);
+  assert.match((await useWith(second)) ?? "", /in use under another id/);
+  const takenAs = async (disk: string) =>
+    (await runner.probe(member, false, { followsResource: false, taken: [{ group: "other", disk }] }))?.type;
+  assert.deepEqual([await takenAs(second), await takenAs(clone)], ["unclear", undefined]);
+  assert.ok(await canReach(`uuid:${known.fileSystem.split(" ")[1]} wwid:naa.7009`, listMounts()));
+});
+
+test("a disk with large sectors can be read", { skip: noXfs }, async (t) => {
+  await sh("truncate -s 400M sectors.img; mkfs.xfs -qK -b size=16k -s size=16k sectors.img");
+  const device = await attach("--sector-size 16384 sectors.img").catch(() => null);
+  if (device === null) return t.skip("this kernel has no sectors above 4096 bytes");
+  assert.match((await identityIn(memberOn("wide.data", device))).fileSystem, /^xfs /);
+});
+
 test("X10: a Btrfs is known by the ids of its devices", { skip: noBtrfs }, async (t) => {
   await sh("truncate -s 120M leg1.img leg2.img");
   const [one, two] = [await attach("leg1.img"), await attach("leg2.img")];

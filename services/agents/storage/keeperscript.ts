@@ -177,7 +177,7 @@ sub is_other_path {
   return $own eq $named;
 }
 # Two gateways may give one disk two ids, so another id means a clone only beside the original. A witness has no name.
-sub is_id_enough { $wwid && (%with_id || $name eq '') }
+sub is_id_enough { $wwid && ($name eq '' || grep { $_ eq $wwid } ids(values %with_id)) }
 sub take {
   my ($path, $is_log) = @_;
   my $disk = number($path) or return;

@@ -1,5 +1,6 @@
 /** Finds two names of one disk or file system, as far as this machine sees both (X8). */
 import type { RunProgram } from "../resources/agent.ts";
+import { DIRECT_READ } from "./directread.ts";
 import { findSource } from "./disks.ts";
 import { textOf } from "./kernelfiles.ts";
 import { areApart, describeSharedId, type Extent, extentOf, extentOfFile, fileOf, overlap } from "./media.ts";
@@ -26,13 +27,16 @@ async function fileSystemOn({ path }: Identity, run: RunProgram): Promise<string
   return uuid && usage === "filesystem" ? `${type} ${uuid}` : null;
 }
 
-/** Btrfs joins all devices that have its UUID. What udev has seen spares the reading of a disk, which may hang. */
-function mayBeJoined(a: Identity, b: Identity): boolean {
+/** What udev has seen spares the reading of a disk, which may hang. */
+function mayShareUuid(a: Identity, b: Identity): boolean {
   const [first, second] = [a, b].map(({ number }) => textOf(`/run/udev/data/b${number}`));
-  if (!first || !second) return true;
   const uuidIn = (facts: string) => /^E:ID_FS_UUID=(.*)/m.exec(facts)?.[1];
-  return first.includes("ID_FS_TYPE=btrfs") && uuidIn(first) === uuidIn(second);
+  return !first || !second || uuidIn(first) === uuidIn(second);
 }
+
+/** The holder may write between two reads. */
+const READ_ALIKE = `sum() { ${DIRECT_READ} "$1" 2048 | cksum; }
+before=$(sum "$0") other=$(sum "$1"); [ "$other" = "$before" ] || [ "$other" = "$(sum "$0")" ]`;
 
 async function areOne(a: Identity, b: Identity, run: RunProgram): Promise<boolean> {
   if (overlap(a.extent, b.extent)) return true;
@@ -41,10 +45,14 @@ async function areOne(a: Identity, b: Identity, run: RunProgram): Promise<boolea
   if (first && second && overlap(a.extent.slice(1), b.extent.slice(1)))
     if ((await run(["sh", "-c", '[ "$0" -ef "$1" ]', first, second])).status === 0) return true;
   const isApart = areApart(a.extent, b.extent);
-  if (isApart && !mayBeJoined(a, b)) return false;
+  if (isApart && !mayShareUuid(a, b)) return false;
   const found = await fileSystemOn(a, run);
-  if (found === null || (isApart && !found.startsWith("btrfs "))) return false;
-  return found === (await fileSystemOn(b, run));
+  // Btrfs joins all devices that have its UUID.
+  const countsUuid = !isApart || found?.startsWith("btrfs ");
+  // Two gateways may give one disk two ids. A clone differs from its original once either was mounted.
+  const mayBeTwin = [a, b].every(({ extent }) => extent[0]?.startsWith("wwid "));
+  if (found === null || !(countsUuid || mayBeTwin) || found !== (await fileSystemOn(b, run))) return false;
+  return countsUuid || (await run(["sh", "-c", READ_ALIKE, a.path, b.path])).status === 0;
 }
 
 /** A volume group or a pool contains what is named below it. */

@@ -249,9 +249,8 @@ export async function canReach(id: string, table: readonly Mount[]): Promise<boo
     .flatMap(disksBelow);
   const isOwn = (number: string): boolean =>
     used.includes(number) || disksBelow(number).every((disk) => system.includes(disk));
-  const unused = devices.filter(
-    (number) => !isOwn(number) && (wwids.length === 0 || wwidsIn(stackOf(number)).length === 0),
-  );
+  // A second gateway may show the disk with another WWID.
+  const unused = devices.filter((number) => !isOwn(number));
   const usedFiles = used.map((number) => of(number, "loop/backing_file"));
   const files = marked("file").flatMap((file) =>
     usedFiles.includes(decodeURI(file)) ? [] : decodeURI(file),
@@ -260,6 +259,8 @@ export async function canReach(id: string, table: readonly Mount[]): Promise<boo
   const [ofDevices, ofFiles] = await Promise.all([signaturesOf(unused), Promise.all(files.map(signatureOf))]);
   // A path that has failed may come back.
   const mayBeIt = (each: (typeof ofDevices)[number]): boolean =>
-    !uuidOf(each) && marked(each.hasFailed ? "size" : "blank").includes(of(each.number, "size"));
+    !uuidOf(each) &&
+    (wwids.length === 0 || wwidsIn(stackOf(each.number)).length === 0) &&
+    marked(each.hasFailed ? "size" : "blank").includes(of(each.number, "size"));
   return [...ofDevices, ...ofFiles].some(isIt) || ofDevices.some(mayBeIt);
 }

@@ -22,12 +22,13 @@ import { ResourceRecords } from "../resources/records.ts";
 import { Queues } from "../spawnqueue.ts";
 import { activeVolume } from "./activevolumes.ts";
 import { ruleOutMountsById } from "./bootmounts.ts";
-import { findSource, isOf, knownDisk, mountPointOf } from "./disks.ts";
+import { findSource, isOf, knownDisk, mountPointOf, type Source } from "./disks.ts";
 import { isContainer, usersOfBlocks, usersOfDisks } from "./diskusers.ts";
 import { formerDisks, sequenceOf } from "./formerdisks.ts";
 import { identityOf, inspect, isSurelyNoneOf } from "./identity.ts";
+import { namesIn } from "./kernelfiles.ts";
 import { activeLayerOf } from "./layers.ts";
-import { devicesWithin, extentOf, extentOfMedium, isInFile, mediumOf } from "./media.ts";
+import { attribute, devicesWithin, extentOf, extentOfMedium, isInFile, mediumOf } from "./media.ts";
 import { listMounts } from "./mounts.ts";
 import { isBtrfs, mountedPartsOf } from "./parts.ts";
 import { devicesWith } from "./signatures.ts";
@@ -148,17 +149,53 @@ async function survey(
     (each) => seen.found === undefined || (isKnown && isAnother(each, seen.found)),
   );
   const lacksAgent = missingAgent(spec) !== null;
-  if (elsewhere.length === 0 && !lacksAgent) return seen;
+  const twins = isKnown && seen.found && elsewhere.length === 0 ? alikeWithOtherId(seen.found) : [];
+  if (elsewhere.length === 0 && twins.length === 0 && !lacksAgent) return seen;
   const searched = await step("search", spec.monitor.timeout, async (operation): Promise<Survey> => {
     const use =
       (await useOfAny(elsewhere, mountOf(spec)?.at ?? "", operation)) ??
-      (lacksAgent ? await useOf(spec, operation) : null);
+      (lacksAgent ? await useOf(spec, operation) : null) ??
+      (await useByOtherId(spec, twins, operation));
     if (use !== null) return { use };
-    return seen.found && (await meansStranger(spec, seen.found, elsewhere, operation))
+    return seen.found && elsewhere.length > 0 && (await meansStranger(spec, seen.found, elsewhere, operation))
       ? { isUnrelated: true }
       : {};
   }).catch((error): Survey => ({ doubt: messageOf(error) }));
   return isStarted() ? seen : { ...seen, ...searched };
+}
+
+/** The devices that have the size of this disk and another id. It reads none. */
+function alikeWithOtherId({ medium }: DiskIdentity): string[] {
+  const sizeOf = (number: string): string => attribute(`/sys/dev/block/${number}/size`);
+  const [own] = medium.startsWith("wwid ") ? devicesWithin(extentOfMedium(medium)) : [];
+  if (own === undefined) return [];
+  return namesIn("/sys/dev/block").filter((number) => {
+    const other = sizeOf(number) === sizeOf(own.number) ? mediumOf(extentOf(number)) : "";
+    return other.startsWith("wwid ") && other !== medium;
+  });
+}
+
+/**
+ * A second gateway may show the disk with another id. A clone that is mounted for writing has written a superblock of
+ * its own, so a device that still reads like the disk is the disk (X10).
+ */
+async function useByOtherId(
+  spec: ResourceSpec,
+  twins: readonly string[],
+  operation: Operation,
+): Promise<string | null> {
+  for (const user of twins.length === 0 ? [] : await deviceMounts(operation)) {
+    const disk = knownDisk(user.mount.source);
+    if (disk === null || !twins.includes(disk.number) || user.mount.options.includes("ro")) continue;
+    const read = (source: Source) => identityOf(source, operation.run, { isMounted: true }).catch(() => null);
+    const [other, own] = [
+      await read({ disk, image: null }),
+      await read(await findSource(mountedNameOf(spec), operation.run)),
+    ];
+    if (other?.mounts && other.fileSystem === own?.fileSystem && other.mounts === own.mounts)
+      return `its disk is in use under another id, by ${nameUsers([user])}`;
+  }
+  return null;
 }
 
 /** The search misses a disk without an id that it cannot read, so no former disk of the name may be in use. */
