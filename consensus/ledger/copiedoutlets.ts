@@ -26,6 +26,9 @@ const STOCK_MANNER = new RegExp(
   ].join("|")})$`,
 );
 
+/** As ipmitool reads it. */
+const targetOf = (value: string): number => Number(value.replace(/^0(?=\d)/, "0o"));
+
 /** `neighbours`: the entries with the same address. */
 function choosesMachine(
   [name, value]: readonly [string, string],
@@ -36,7 +39,7 @@ function choosesMachine(
   if (agent !== "" && !IS_STOCK.test(agent)) return true;
   if (name === "ssh_options") return /(^|\s)-[FJp]|proxy|hostname|port[= ]/i.test(value);
   // That is the BMC itself.
-  if (name === "target") return Number(value) !== 0x20;
+  if (name === "target") return ![0, 0x20].includes(targetOf(value));
   // The first unit is the default, and only a BMC with one system works without naming it.
   if (name === "switch") return Number(value) !== 1;
   if (name === "systems_uri") return neighbours.every(({ options }) => options?.systems_uri !== undefined);
@@ -70,7 +73,7 @@ export function physicalKeyOf({ devices = [] }: ClusterDocument, { device, outle
   return JSON.stringify([
     address && hostOf(address),
     port,
-    choices.map(([name, value]) => [name, (name === "target" && Number(value)) || value]).sort(),
+    choices.map(([name, value]) => [name, (name === "target" && targetOf(value)) || value]).sort(),
     login,
     hasOutlets && plainOutlet(outlet),
   ]);

@@ -351,8 +351,8 @@ export const adviceAboutOff = (node: NodeId): string =>
   `check that it feeds ${node}. If it is one of two supplies, run: leasehold fence ${node} --on`;
 
 const describeLateShot = (took: Millis): string =>
-  `a shot by it was not read as off for ${Math.floor(took / 1000)} s, and two such shots could leave both machines ` +
-  `off. Give the device timeout: ${2 * Math.ceil(took / 1000)}s and no shorter bound`;
+  `a shot by it took more than ${Math.floor(took / 1000)} s to be read as off, and two such shots could leave ` +
+  `both machines off. Give the device timeout: ${2 * Math.ceil(took / 1000)}s and no shorter bound`;
 
 const describeDoubt = (node: NodeId, doubt: Doubt): string =>
   ({

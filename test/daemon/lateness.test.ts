@@ -46,7 +46,7 @@ async function afterShot(t: TestContext, status: number) {
 test("F10: a pair distrusts an outlet that has taken a shot and stayed on, once its node has booted", async (t) => {
   const { foundAfter, said } = await afterShot(t, 0);
   assert.deepEqual([await foundAfter("first"), await foundAfter("second")], [null, "wrong"]);
-  assert.match(said.join(), /not read as off for 2 s.*timeout: 4s/);
+  assert.match(said.join(), /took more than 2 s.*timeout: 4s/);
 });
 
 test("F10: so it does if the shooter has lost power during its order", async (t) => {
