@@ -146,7 +146,13 @@ function perform(flood: Flood): Promise<FloodResult> {
 }
 
 // A real flood comes from other machines, so the daemons get this machine's processors first.
-for (const thread of readdirSync("/proc/self/task"))
-  setPriority(Number(thread), constants.priority.PRIORITY_LOW);
+for (const thread of readdirSync("/proc/self/task")) {
+  try {
+    setPriority(Number(thread), constants.priority.PRIORITY_LOW);
+  } catch (error) {
+    // A thread may have ended since.
+    if ((error as { info?: { code: string } }).info?.code !== "ESRCH") throw error;
+  }
+}
 const result = await perform(JSON.parse(readFileSync(0, "utf8")) as Flood);
 process.stdout.write(JSON.stringify(result), () => process.exit(0));
