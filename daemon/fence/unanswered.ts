@@ -39,11 +39,14 @@ export const keptOffWarnings = (parts: NodeParts): string[] =>
       const { ledger, liveness } = parts.replica;
       const newest = newestOf(liveness, node) ?? 0;
       const isProven = ledger.stops.some((stop) => stop.node === node && stop.incarnation >= newest);
-      const isOpen = isAwaited(parts, node);
-      if (isProven && !isOpen) return `an operator has switched ${node} off, and it stays off ${until}`;
-      const away = isOpen ? awayAndUntested(ledger, node) : [];
+      // Nothing records the result of an order for a node that holds nothing.
+      if (!isAwaited(parts, node))
+        return isProven
+          ? `an operator has switched ${node} off, and it stays off ${until}`
+          : `an operator has ordered ${node} off, and what that has switched stays off ${until}`;
+      const away = awayAndUntested(ledger, node);
       return away.length === 0
-        ? `an operator has ordered ${node} off, and no proof shows that it is. Its outlets stay off ${until}`
+        ? `an operator has ordered ${node} off, and no proof shows that it is. What is off stays off ${until}`
         : `an operator has ordered ${node} off, but it may still run, because its outlets may feed ` +
             `${away.join(" or ")}. They stay off ${until}`;
     });

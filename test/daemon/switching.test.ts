@@ -574,7 +574,11 @@ test("F3: a silent node is not called off while its outlets may feed another tha
   ledger.outlets = [recordOf(ledger.document, alpha, outlet, "proven")];
   assert.match(keptOffWarnings(parts).join(), /^an operator has ordered alpha off, and no proof shows/);
   Object.assign(parts.replica, { arbitration: { peer: alpha, phase: "solo" } });
-  assert.match(keptOffWarnings(parts).join(), /no proof shows/, "also if nothing waits for it");
+  assert.match(
+    keptOffWarnings(parts).join(),
+    /what that has switched stays off/,
+    "the order may have failed",
+  );
   Object.assign(ledger, { stops: [{ node: alpha, incarnation: Number.MAX_SAFE_INTEGER }] });
   assert.match(keptOffWarnings(parts).join(), /^an operator has switched alpha off/);
 });
