@@ -1,6 +1,7 @@
 /** Which disk a device is, on loop devices. test/e2e/shareddisk.test.ts runs this in a mount namespace. */
 
 import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
@@ -480,6 +481,13 @@ test("X10, X12: a second id hides neither the disk nor its mount, and a clone is
   // Twice, or its superblock would equal the disk's after one mount of each within a second.
   for (const _ of [1, 2]) assert.equal(await useWith(clone), undefined);
   assert.match((await useWith(second)) ?? "", /in use under another id/);
+  await sh(`mount ${second} gate; sync -f gate`);
+  const writer = spawn("sleep", ["60"], { cwd: `${folder}/gate` });
+  await sh("umount -l gate");
+  const { use } = await runner.survey(member, { sought: [known], isKnown: true });
+  writer.kill();
+  await once(writer, "exit");
+  assert.match(use ?? "", /in use under another id/, "after a lazy unmount");
   const takenAs = async (disk: string) =>
     (await runner.probe(member, false, { followsResource: false, taken: [{ group: "other", disk }] }))?.type;
   assert.deepEqual([await takenAs(second), await takenAs(clone)], ["unclear", undefined]);

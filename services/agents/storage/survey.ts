@@ -22,7 +22,7 @@ import { ResourceRecords } from "../resources/records.ts";
 import { Queues } from "../spawnqueue.ts";
 import { activeVolume } from "./activevolumes.ts";
 import { ruleOutMountsById } from "./bootmounts.ts";
-import { findSource, isOf, knownDisk, mountPointOf, type Source } from "./disks.ts";
+import { type Disk, findSource, isOf, knownDisk, mountPointOf, type Source } from "./disks.ts";
 import { isContainer, usersOfBlocks, usersOfDisks } from "./diskusers.ts";
 import { formerDisks, sequenceOf } from "./formerdisks.ts";
 import { identityOf, inspect, isSurelyNoneOf } from "./identity.ts";
@@ -165,14 +165,20 @@ async function survey(
 }
 
 /** The devices that have the size of this disk and another id. It reads none. */
-function alikeWithOtherId({ medium }: DiskIdentity): string[] {
+function alikeWithOtherId({ medium }: DiskIdentity): Disk[] {
   const sizeOf = (number: string): string => attribute(`/sys/dev/block/${number}/size`);
   const [own] = medium.startsWith("wwid ") ? devicesWithin(extentOfMedium(medium)) : [];
   if (own === undefined) return [];
-  return namesIn("/sys/dev/block").filter((number) => {
-    const other = sizeOf(number) === sizeOf(own.number) ? mediumOf(extentOf(number)) : "";
-    return other.startsWith("wwid ") && other !== medium;
-  });
+  const media = namesIn("/sys/dev/block").flatMap((number) =>
+    sizeOf(number) === sizeOf(own.number) ? mediumOf(extentOf(number)) : [],
+  );
+  return [...new Set(media)]
+    .filter((other) => other.startsWith("wwid ") && other !== medium)
+    .flatMap(
+      (other) =>
+        devicesWithin(extentOfMedium(other)).find(({ number }) => sizeOf(number) === sizeOf(own.number)) ??
+        [],
+    );
 }
 
 /**
@@ -181,19 +187,20 @@ function alikeWithOtherId({ medium }: DiskIdentity): string[] {
  */
 async function useByOtherId(
   spec: ResourceSpec,
-  twins: readonly string[],
+  twins: readonly Disk[],
   operation: Operation,
 ): Promise<string | null> {
-  for (const user of twins.length === 0 ? [] : await deviceMounts(operation)) {
-    const disk = knownDisk(user.mount.source);
-    if (disk === null || !twins.includes(disk.number) || user.mount.options.includes("ro")) continue;
-    const read = (source: Source) => identityOf(source, operation.run, { isMounted: true }).catch(() => null);
-    const [other, own] = [
-      await read({ disk, image: null }),
-      await read(await findSource(mountedNameOf(spec), operation.run)),
-    ];
+  const read = (source: Source) => identityOf(source, operation.run, { isMounted: true }).catch(() => null);
+  for (const disk of twins) {
+    const extent = extentOf(disk.number);
+    // A snapshot that is only read stays like the disk.
+    const mounts = await mountsOver(extent, operation);
+    if (mounts.length > 0 && mounts.every(({ mount }) => mount.options.includes("ro"))) continue;
+    const users = mounts.length > 0 ? mounts : await usersOfBlocks(extent, { at: "", own: disk }, operation);
+    const other = users.length > 0 ? await read({ disk, image: null }) : null;
+    const own = other && (await read(await findSource(mountedNameOf(spec), operation.run)));
     if (other?.mounts && other.fileSystem === own?.fileSystem && other.mounts === own.mounts)
-      return `its disk is in use under another id, by ${nameUsers([user])}`;
+      return `its disk is in use under another id, by ${nameUsers(users)}`;
   }
   return null;
 }
