@@ -36,6 +36,10 @@ const LASTING: Readonly<Record<number, "wrong-here" | "wrong-everywhere">> = {
 };
 /** Agents keep their state here. Pacemaker makes it, and otherwise only systemd does. */
 const STATE_FOLDER = "/run/resource-agents";
+/** IPaddr2 finds no interface while the link is down, and its stop then does nothing. For LVS it keeps one on lo. */
+const DROP_ADDRESS = `ip -o address show to "$0" 2>/dev/null | while read -r _ name _ address _; do
+  [ "$name" = lo ] || ip address del "$address" dev "$name" || exit
+done`;
 const UNIMPLEMENTED = 3;
 const SECRET = /pass|secret|token|key$/i;
 
@@ -108,6 +112,8 @@ export function ocfAgent({ subject, parameters, monitor }: Resource): ResourceAg
     monitor: examine,
     async stop(operation) {
       await succeed(subject, call(operation.run, "stop", operation));
+      if (/^heartbeat:IPaddr2?$/.test(subject) && parameters.ip)
+        await succeed("the removal of its address", operation.run(["sh", "-c", DROP_ADDRESS, parameters.ip]));
     },
   };
 }

@@ -247,15 +247,22 @@ export function thawingIfSlow(deps: StepDeps, name: string, stopped: Promise<voi
   return stopped.finally(() => clearTimeout(timer));
 }
 
+/** These answer a monitor with "stopped" unless they lack something. Others may answer 1 when all is well. */
+const SAYS_STOPPED = /^heartbeat:(VirtualDomain|exportfs|oraasm|oracle|oralsnr)$/;
+/** These lack only an interface or an address, with which Linux removes their routes. See ocf.ts for IPaddr2. */
+const ENDS_IN_KERNEL = /^heartbeat:(IPaddr2?|IPsrcaddr|Route)$/;
+
 /**
  * An agent that has lost its configuration or program answers a stop with 0, and a probe with "stopped". Only its
  * recurring monitor tells (X1). Of storage, the kernel's word counts.
  */
 async function requireAbleToStop(deps: StepDeps, record: Marked, probed: Health): Promise<void> {
   const { spec } = record;
-  if (spec.kind !== "ocf" || spec.reliesOnGuard || diskNameOf(spec) !== "") return;
-  const { cause, why } = isLasting(probed.cause) ? probed : await examine(deps, record, "monitor");
-  if (isLasting(cause))
+  if (spec.kind !== "ocf" || spec.reliesOnGuard || ENDS_IN_KERNEL.test(spec.subject)) return;
+  const saysStopped = SAYS_STOPPED.test(spec.subject);
+  if (!saysStopped && diskNameOf(spec) !== "") return;
+  const { state, cause, why } = isLasting(probed.cause) ? probed : await examine(deps, record, "monitor");
+  if (isLasting(cause) || (state !== "stopped" && saysStopped))
     throw new Error(
       `its stop may have done nothing, because ${why}. Put back what it lacks, and the stop goes on`,
     );

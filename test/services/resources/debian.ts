@@ -103,3 +103,46 @@ test("heartbeat:rsyncd starts although a killed server has left its pid file", a
   writeFileSync("/run/rsyncd.pid", dead);
   assert.equal(await runner.probe(spec), null);
 });
+
+const sh = (script: string) => execSync(script, { cwd: WORK, stdio: "pipe" });
+const lacks = (type: string) => !existsSync(ocfProgram(`heartbeat:${type}`)) && "not installed";
+
+test("X1: the address of IPaddr2 goes although its link is down", { skip: lacks("IPaddr2") }, async () => {
+  sh(
+    "ip link add down0 up type veth peer name down1; ip link set down1 up; ip address add 198.51.100.1/24 dev down0",
+  );
+  const spec = specOf("ocf: IPaddr2, params: {ip: 198.51.100.10, arp_count: 1}");
+  await start(spec);
+  sh("ip link set down0 down");
+  await runner.stop(spec.name, 0);
+  assert.equal(found("ip address show to 198.51.100.10"), "");
+  assert.notEqual(found("ip address show to 198.51.100.1"), "");
+});
+
+/** Stands in for virsh, with a file for the guest. */
+const VIRSH = `#!/bin/sh
+case "$*" in
+  *domstate*) [ -e ${WORK}/guest ] && echo running || echo "shut off" ;;
+  *create*) : >${WORK}/guest ;;
+  *shutdown* | *destroy*) rm -f ${WORK}/guest ;;
+esac`;
+
+test("X1: VirtualDomain has not stopped while its file is missing", {
+  skip: lacks("VirtualDomain") || (!existsSync("/usr/bin/virsh") && "needs virsh"),
+}, async (t) => {
+  writeFileSync("/run/virsh", VIRSH, { mode: 0o755 });
+  sh(
+    "mount --bind /run/virsh /usr/bin/virsh; printf '<domain>\\n<name>shop</name>\\n</domain>\\n' >shop.xml",
+  );
+  t.after(() => execSync("umount /usr/bin/virsh"));
+  const spec = specOf(
+    `ocf: VirtualDomain, params: {config: ${WORK}/shop.xml, hypervisor: "test:///default"}`,
+  );
+  await start(spec);
+  sh("mv shop.xml away.xml");
+  await assert.rejects(runner.stop(spec.name, 0), /its stop may have done nothing/);
+  assert.ok(existsSync(`${WORK}/guest`));
+  sh("mv away.xml shop.xml");
+  await runner.stop(spec.name, 0);
+  assert.ok(!existsSync(`${WORK}/guest`));
+});
