@@ -79,8 +79,11 @@ sub states_of {
   # A command is printed as it is, with its empty lines.
   my @paragraphs = split(/\n\n/, $text =~ s/^(Exec\w+=\{ path=.*? ; status=\S+ \})$/$1 =~ tr{\n}{ }r/gemsr);
   my @states = grep { $_->{Id} } map { +{ /^(\w+)=(.*)/mg } } @paragraphs;
-  # A task loses its type if its unit is masked, removed or rewritten meanwhile. No simple server has this state.
-  $_->{Type} = 'oneshot' for grep { $_->{SubState} eq 'start' && $_->{Type} =~ /^(simple|idle|)$/ } @states;
+  # A task loses its type and its commands if its unit is masked, removed or rewritten. No simple server has this state.
+  $_->{Type} = 'oneshot' for grep {
+    $_->{ActiveState} eq 'activating' && $_->{Id} =~ /\.service$/
+      && ($_->{LoadState} ne 'loaded' || $_->{SubState} eq 'start' && $_->{Type} =~ /^(simple|idle|exec)$/);
+  } @states;
   # Root must not kill other processes on a user's word.
   my $stranger = stranger_of($manager);
   my $inside = qr{/user\@$stranger\.service/};

@@ -21,8 +21,13 @@ for (const call of [`systemd-run --wait ${WORK}`, `systemd-run -qP -u named ${WO
   });
 
 test("G13: so does a task whose unit is masked or rewritten meanwhile", async () => {
-  for (const change of ["ln -sf /dev/null task.service", "sed -i s/oneshot/simple/ task.service"]) {
-    await install("task", "oneshot");
+  const mask = "ln -sf /dev/null task.service";
+  for (const [lines, change] of [
+    [`Type=oneshot\nExecStart=${WORK}`, mask],
+    [`Type=oneshot\nExecStart=${WORK}`, "sed -i s/oneshot/exec/ task.service"],
+    [`ExecStartPre=${WORK}\nExecStart=true`, mask],
+  ]) {
+    await machine.write("/etc/systemd/system/task.service", `[Service]\n${lines}\n`);
     await machine.run(["systemctl", "daemon-reload"]);
     await startJob("systemctl start task; true");
     await machine.run(["sh", "-c", `cd /etc/systemd/system; ${change}; systemctl daemon-reload; sleep 2`]);
