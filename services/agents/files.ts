@@ -23,6 +23,8 @@ export interface ServiceFiles {
   readonly direct: string;
   /** Says which of a unit and its parts are active without a process. */
   readonly runs: string;
+  /** Those of them that end only by a stop command, a line each. */
+  readonly stopCommands: string;
   /** The containers that its calls have named. */
   readonly containers: string;
   /** The units that it has systemd start, a line each. */
@@ -58,6 +60,7 @@ export function filesOf(folder: string, name: string): ServiceFiles {
     starting: `${path}.starting`,
     direct: `${path}.direct`,
     runs: `${path}.runs`,
+    stopCommands: `${path}.stop-commands`,
     containers: path + CONTAINERS,
     startedUnits: path + STARTED_UNITS,
     tasks: `${path}.env${TASKS}`,
@@ -96,8 +99,8 @@ export function writeEnvironment(files: ServiceFiles, environment: Readonly<Reco
 
 export const forbidStart = ({ permit }: ServiceFiles): void => rmSync(permit, { force: true });
 
-export function forgetStart({ environment, starting, runs, lapsed }: ServiceFiles): void {
-  for (const file of [environment, starting, runs, lapsed]) rmSync(file, { force: true });
+export function forgetStart({ environment, starting, runs, stopCommands, lapsed }: ServiceFiles): void {
+  for (const file of [environment, starting, runs, stopCommands, lapsed]) rmSync(file, { force: true });
 }
 
 /** A service's name is "GROUP.MEMBER". */

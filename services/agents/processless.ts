@@ -17,8 +17,6 @@ import { isPlainTask } from "./unitstate.ts";
 interface Run {
   readonly startedAt: number;
   readonly isProcessless: boolean;
-  /** systemd forgets that command when the unit is masked or removed. */
-  readonly hasStop?: true;
   /** The processes that its cgroup had after systemd's last answer. */
   readonly strays?: readonly number[];
 }
@@ -126,11 +124,7 @@ export function runsOf(
     const wasDaemon = isUnawaited && mainEndedAt - startedAt > startTimeout;
     return { startedAt, isProcessless: exited && !wasDaemon && !isPopulated(cgroupsOf(own)) };
   };
-  return eachOf(unit, state, (own, name) => {
-    const run = judge(own, before?.[name]);
-    const hasStop = own.endsBy !== undefined || (!own.loaded && before?.[name]?.hasStop);
-    return run?.isProcessless && hasStop ? { ...run, hasStop: true } : run;
-  });
+  return eachOf(unit, state, (own, name) => judge(own, before?.[name]));
 }
 
 /** A reload may leave a daemon. A process that is seen only once may be a command that began after the answer. */
@@ -203,27 +197,10 @@ export async function resetFailed(unit: string, state: UnitState): Promise<void>
   if (failed.length > 0) await systemctl(["reset-failed", "--", ...failed]).catch(() => {});
 }
 
-export const withStopIn = (record: Runs): string[] =>
-  Object.entries(record).flatMap(([unit, run]) => (run.hasStop ? unit : []));
-
-/**
- * Throws LeaseholdError "service" until the operator has reset each unit whose stop has failed. Those that `needStop`
- * must also still have their commands.
- */
-export async function verifyStops(
-  units: readonly string[],
-  needStop: readonly string[],
-  patience: Millis,
-): Promise<void> {
-  for (const unit of new Set([...units, ...needStop])) {
+/** Throws LeaseholdError "service" until the operator has reset each unit whose stop has failed. */
+export async function verifyStops(units: readonly string[], patience: Millis): Promise<void> {
+  for (const unit of units) {
     const state = await stateWithin(unit, patience);
-    if (!state.loaded && needStop.includes(unit))
-      throw new LeaseholdError(
-        "service",
-        `${unit} is masked or gone, so systemd may have skipped its stop command, and what it has set up may remain; ` +
-          "clean up first, and then unmask the unit or put its file back",
-      );
-    if (!units.includes(unit)) continue;
     if (!hasFailedStop(state)) continue;
     const wasStarted = state.startedAt > state.stoppedAt || state.result === "start-limit-hit";
     const what = wasStarted && !state.hasBrokenStop ? "a restart" : "the stop command";

@@ -322,11 +322,7 @@ export class CgroupRunner implements ServiceRunner {
       });
       service.mainPids = mainPidsOf(state);
       service.readFor = service.mainPids[0];
-      this.#letStop(
-        name,
-        service,
-        runsOf(unit, state, null, spec.startTimeout, () => this.#places.scopes(name)),
-      );
+      this.#letStop(spec, service, state, null);
       rmSync(starting, { force: true });
     }
     service.isDown = false;
@@ -334,7 +330,7 @@ export class CgroupRunner implements ServiceRunner {
   }
 
   #watchUnit(spec: UnitSpec, granted: Millis, service: RunningService): void {
-    const { name, unit } = spec;
+    const { name } = spec;
     for (const unwatch of service.unwatch.splice(0)) unwatch();
     const changed = (why: string | null): void => this.#unitChanged(name, service, why);
     const follow = (state: UnitState): void =>
@@ -348,12 +344,7 @@ export class CgroupRunner implements ServiceRunner {
       service.mainPids = mainPidsOf(state);
       void this.#watches.readAgain(spec, service, state);
       if (!covers(service, state)) follow(state);
-      else
-        this.#letStop(
-          name,
-          service,
-          runsOf(unit, state, this.#endings.runsOf(name), spec.startTimeout, () => this.#places.scopes(name)),
-        );
+      else this.#letStop(spec, service, state, this.#endings.runsOf(name));
     };
     // A reload of a unit without a process may leave a daemon.
     const isInDoubt = (): boolean => isPopulated(this.#endings.spared(name));
@@ -363,9 +354,16 @@ export class CgroupRunner implements ServiceRunner {
     );
   }
 
-  #letStop(name: string, service: RunningService, record: Runs): void {
+  #letStop(
+    { name, unit, startTimeout }: UnitSpec,
+    service: RunningService,
+    state: UnitState,
+    before: Runs | null,
+  ): void {
+    const record = runsOf(unit, state, before, startTimeout, () => this.#places.scopes(name));
     try {
       this.#endings.recordRuns(name, record);
+      this.#places.stopCommands.note(name, unit, state, record, this.#reservations.hasHardProofs(unit));
     } catch (error) {
       this.#options.onTrouble(name, `the next daemon would not wait for its ExecStop=: ${messageOf(error)}`);
     }

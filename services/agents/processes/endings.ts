@@ -13,7 +13,6 @@ import {
   type Runs,
   recallRuns,
   recordRuns,
-  withStopIn,
 } from "../processless.ts";
 import { pollUnits, stateWithin, type UnitState } from "../unit.ts";
 import type { UnitCgroup } from "../unitcgroups.ts";
@@ -112,12 +111,6 @@ export class Endings {
 
   cleansUp(name: string): boolean {
     return this.#places.unitOf(name) !== undefined && existsSync(this.#places.files(name).cleansUp);
-  }
-
-  /** The units that have not stopped unless systemd has run their stop command. */
-  needStop(name: string): string[] {
-    const own = this.cleansUp(name) ? [this.#places.unitOf(name)!.unit] : [];
-    return [...own, ...withStopIn(this.runsOf(name) ?? {})];
   }
 
   /** Call it once the unit is at rest. It asks systemd only after a cleanup, an unfinished start or a guard's stop. */

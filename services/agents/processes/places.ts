@@ -25,6 +25,7 @@ import { type UnguardedProcess, unguardedOf } from "../unguarded.ts";
 import { runs, type UnitState, unitStates } from "../unit.ts";
 import { forgetUnitCgroup, recallUnitCgroups, recordUnitCgroup, type UnitCgroup } from "../unitcgroups.ts";
 import { Endings } from "./endings.ts";
+import { StopCommands } from "./stopcommands.ts";
 
 /** No service can have this name. */
 const GUARDS = "@guards";
@@ -35,6 +36,7 @@ export class ServicePlaces {
   /** The guards' cgroup. */
   readonly guards: string;
   readonly endings: Endings;
+  readonly stopCommands: StopCommands;
   readonly leftWork: LeftWork;
   readonly openStarts: OpenStarts;
   readonly #node: string;
@@ -55,6 +57,7 @@ export class ServicePlaces {
     this.endings = new Endings(this);
     mkdirSync(runtimeDirectory, { recursive: true, mode: 0o700 });
     this.#unitCgroups = recallUnitCgroups(runtimeDirectory);
+    this.stopCommands = new StopCommands(runtimeDirectory);
     this.leftWork = new LeftWork(runtimeDirectory);
     this.openStarts = new OpenStarts(runtimeDirectory, this, warn);
     markBoot(runtimeDirectory);
@@ -170,7 +173,11 @@ export class ServicePlaces {
         return own !== undefined && (hasFailedStop(own) || own.active === "deactivating");
       };
       const broken = this.endings.brokenIn(name, unit, state);
-      if (broken.length > 0 || processlessIn(this.endings.completed(name, unit, state)).some(isUnstopped))
+      if (
+        broken.length > 0 ||
+        processlessIn(this.endings.completed(name, unit, state)).some(isUnstopped) ||
+        (await this.stopCommands.wereSkipped(name).catch(() => true))
+      )
         found.unstopped.push(name);
     }
     return found;

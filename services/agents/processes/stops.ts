@@ -234,8 +234,8 @@ export class ServiceStops {
         clearInterval(killing);
       }
       await empty();
-      const doubted = [...processless, ...(await this.#endings.brokenStops(name, KILL_MS))];
-      await verifyStops(doubted, this.#endings.needStop(name), KILL_MS);
+      await verifyStops([...processless, ...(await this.#endings.brokenStops(name, KILL_MS))], KILL_MS);
+      await this.#places.stopCommands.verify(name, place.unit);
       if (this.#reservations.hasHardProofs(place.unit)) await leaveInactive(place.unit, KILL_MS);
     }
     const { runtimeDirectory, now } = this.#options;

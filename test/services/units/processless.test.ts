@@ -242,19 +242,40 @@ test("G8: a restart by hand that fails does not hide a failed stop", async () =>
   await machine.run(["systemctl", "reset-failed"]);
 });
 
-test("G8: a unit that is masked meanwhile has not stopped, because systemd drops its stop command", async (t) => {
-  await prepare("mv /etc/systemd/system/exported.service /lib/systemd/system; systemctl daemon-reload");
-  t.after(() =>
-    machine.run(["sh", "-c", "systemctl unmask exported; rm /lib/systemd/system/exported.service"]),
-  );
-  const driver = newDriver();
-  await driver.ask("start", { unit: "exported.service" });
-  await machine.run(["systemctl", "mask", "--now", "exported"]);
-  assert.match(String((await driver.ask("stop")).value), /^exported.service is masked or gone/);
-  assert.equal(await has("/run/closed"), false);
-  await machine.run(["systemctl", "unmask", "exported"]);
-  assert.equal((await driver.ask("stop")).ok, true);
-});
+const CLEANING = "[Service]\nExecStart=/bin/sleep 1000\nExecStopPost=/bin/sh -c ': > /run/closed'\n";
+const MASK = "ln -sf /dev/null lost.service";
+
+for (const [what, text, change, unit = "lost.service"] of [
+  ["a masked unit", EXPORT, MASK],
+  ["a removed one that forks", EXPORT.replace("oneshot", "forking"), "rm lost.service"],
+  ["a rewritten one", EXPORT, "sed -i /ExecStop/d lost.service"],
+  ["a masked server", CLEANING, MASK],
+  ["a masked part", `[Unit]\nPartOf=top.service\n${EXPORT}`, MASK, "top.service"],
+] as const)
+  test(`G8: the stop of ${what} has failed until an operator's word, also for the next daemon`, async (t) => {
+    const inUnits = (line: string) =>
+      machine.run(["sh", "-ec", `cd /etc/systemd/system; ${line}; systemctl daemon-reload`]);
+    t.after(() =>
+      machine.tryRun(["sh", "-c", "systemctl stop lost; rm -f /etc/systemd/system/lost.service"]),
+    );
+    await machine.write("/etc/systemd/system/lost.service", text);
+    const top = "[Unit]\nWants=lost.service\nAfter=lost.service\n[Service]\nExecStart=/bin/sleep 1001\n";
+    await machine.write("/etc/systemd/system/top.service", top);
+    await prepare("systemctl daemon-reload");
+    const driver = newDriver();
+    await driver.ask("reserve", { unit, hard: true });
+    assert.equal((await driver.ask("start", { unit })).ok, true);
+    await inUnits(change);
+    assert.match(String((await driver.ask("stop")).value), /has lost its stop command.*forget group.unit/);
+    await inUnits("rm -f lost.service");
+    await machine.write("/etc/systemd/system/lost.service", text);
+    await machine.run(["pkill", "-KILL", "-f", "unitdriver"]);
+    const next = newDriver();
+    assert.deepEqual((await next.ask("running")).value, ["group.unit"]);
+    assert.equal((await next.ask("stop")).ok, false);
+    await machine.run(["sh", "-c", "rm /run/leasehold-test/@active-*-group.unit"]);
+    assert.equal((await next.ask("stop")).ok, true);
+  });
 
 test("G8: a script of the default type that leaves no process must stop it too", async () => {
   await prepare(": > busy");
