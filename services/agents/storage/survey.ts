@@ -182,8 +182,8 @@ function alikeWithOtherId({ medium }: DiskIdentity): Disk[] {
 }
 
 /**
- * A second gateway may show the disk with another id. A clone that is mounted for writing has written a superblock of
- * its own, so a device that still reads like the disk is the disk (X10).
+ * A second gateway may show the disk with another id. A clone that is in use soon has a superblock of its own, so a
+ * device that still reads like the disk counts as the disk (X10).
  */
 async function useByOtherId(
   spec: ResourceSpec,
@@ -200,7 +200,10 @@ async function useByOtherId(
     const other = users.length > 0 ? await read({ disk, image: null }) : null;
     const own = other && (await read(await findSource(mountedNameOf(spec), operation.run)));
     if (other?.mounts && other.fileSystem === own?.fileSystem && other.mounts === own.mounts)
-      return `its disk is in use under another id, by ${nameUsers(users)}`;
+      return (
+        `its disk may be in use under another id, by ${nameUsers(users)}. ` +
+        "If that is a snapshot, which does not differ from it yet, mount it read-only"
+      );
   }
   return null;
 }
