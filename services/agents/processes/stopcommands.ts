@@ -8,6 +8,7 @@ import { filesOf } from "../files.ts";
 import type { Runs } from "../processless.ts";
 import { Sightings } from "../resources/sightings.ts";
 import { bootId } from "../storage/kernelfiles.ts";
+import { attempt } from "../tags.ts";
 import { type UnitState, unitStates } from "../unit.ts";
 
 const hasStopCommand = (state: UnitState | undefined): boolean =>
@@ -20,7 +21,8 @@ export class StopCommands {
 
   constructor(runtimeDirectory: string) {
     this.#runtimeDirectory = runtimeDirectory;
-    this.#sightings = new Sightings(runtimeDirectory, bootId());
+    // With ProcSubset=pid, the daemon sees no boot id.
+    this.#sightings = new Sightings(runtimeDirectory, attempt(bootId, ""));
   }
 
   /** Call it with each state of a running member. A unit stays noted until the member's end. */
