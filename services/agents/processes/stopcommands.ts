@@ -6,7 +6,7 @@ import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { LeaseholdError } from "../../../errors.ts";
 import { filesOf } from "../files.ts";
 import type { Runs } from "../processless.ts";
-import { Sightings } from "../resources/sightings.ts";
+import { Sightings, sightingsIn } from "../resources/sightings.ts";
 import { bootId } from "../storage/kernelfiles.ts";
 import { attempt } from "../tags.ts";
 import { type UnitState, unitStates } from "../unit.ts";
@@ -44,7 +44,9 @@ export class StopCommands {
     const states = noted.length === 0 ? undefined : await unitStates(noted);
     if (noted.some((unit) => !hasStopCommand(states?.get(unit)))) {
       this.#sightings.add(member);
-      rmSync(this.#fileOf(name), { force: true });
+      // In a full folder, only this list would tell the next daemon.
+      if (sightingsIn(this.#runtimeDirectory).some((each) => each.name === name))
+        rmSync(this.#fileOf(name), { force: true });
     }
     return this.#sightings.has(member);
   }
