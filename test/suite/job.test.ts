@@ -30,6 +30,7 @@ test("the summary names the failed and skipped tests, what was left out, and the
     "  other",
     "Failed:",
     "  sample: bad",
+    "    the reason",
     "  sample: lazy (skipped)",
     "Duration: 2 min 0 s",
     "1 passed, 2 failed",

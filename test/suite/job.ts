@@ -21,6 +21,8 @@ export interface Outcome {
   readonly passed: number;
   /** The names of the tests that failed. */
   readonly failed: readonly string[];
+  /** By those names. A service that shows only the end of a log must still show why. */
+  readonly reasons?: ReadonlyMap<string, string | undefined>;
   readonly seconds: number;
   readonly output: string;
 }
@@ -70,7 +72,8 @@ export async function runJob(job: Job, limitMs = HANGS_MS): Promise<Outcome> {
   if (failed.length === 0 && trouble !== null) failed.push(trouble);
   else if (verdicts.length === 0) failed.push("it ran no test");
   else if (job.type === "file" && lines.at(-1) !== END) failed.push("it exited before its tests had ended");
-  return { name: job.name, passed, failed, seconds: (performance.now() - began) / 1000, output };
+  const reasons = new Map(verdicts.map(({ name, reason }) => [name, reason]));
+  return { name: job.name, passed, failed, reasons, seconds: (performance.now() - began) / 1000, output };
 }
 
 /**

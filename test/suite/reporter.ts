@@ -4,7 +4,11 @@ import type { TestEvent } from "node:test/reporters";
 export interface Verdict {
   readonly name: string;
   readonly passed: boolean;
+  /** The beginning of its error, on one line. */
+  readonly reason?: string;
 }
+
+const REASON_MAX = 400;
 
 /** The last line. A file that exits before its tests have ended lacks it. */
 export const END = "end";
@@ -17,9 +21,11 @@ export default async function* verdicts(events: AsyncIterable<TestEvent>): Async
     const passed = type === "test:pass" && !skipped;
     // A suite is no test, but its hooks can fail.
     if (passed && data.details.type === "suite") continue;
-    const { error } = data.details as { readonly error?: { readonly failureType?: string } };
+    const { error } = data.details as { readonly error?: Error & { readonly failureType?: string } };
     if (error?.failureType === "subtestsFailed") continue;
-    const verdict: Verdict = { name: skipped ? `${data.name} (skipped)` : data.name, passed };
+    const reason = error?.message.replace(/\s+/g, " ").slice(0, REASON_MAX);
+    const name = skipped ? `${data.name} (skipped)` : data.name;
+    const verdict: Verdict = { name, passed, ...(reason && { reason }) };
     yield `${JSON.stringify(verdict)}\n`;
   }
   yield `${END}\n`;

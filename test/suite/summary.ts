@@ -16,7 +16,9 @@ export function progress({ name, passed, failed, seconds, output }: Outcome, ver
 
 export function summary(outcomes: readonly Outcome[], leftOut: readonly LeftOut[], seconds: number): string {
   const passed = outcomes.reduce((sum, outcome) => sum + outcome.passed, 0);
-  const failed = outcomes.flatMap(({ name, failed }) => failed.map((test) => `  ${name}: ${test}`));
+  const failed = outcomes.flatMap(({ name, failed, reasons }) =>
+    failed.map((test) => [`  ${name}: ${test}`, reasons?.get(test) ?? []].flat().join("\n    ")),
+  );
   const whole = Math.round(seconds);
   return [
     "\n── summary",

@@ -175,6 +175,8 @@ test("G14: work in another's tmux is an order, and in the member's own it is non
   await machine.run(["systemd-run", "sh", "-c", opening]);
   const answer = await driver.ask("start", await withoutWord(`${inServer("own")}; tmux -L own send-keys a`));
   assert.equal(answer.value, null, "while a stranger opens windows");
+  // The next test's daemon would inherit an open start, and could take those windows for its work.
+  assert.equal((await driver.ask("stop")).value, null);
 });
 
 test("G14: a call of tmux counts although the watcher had no processor while it ran", async (t) => {
