@@ -296,10 +296,13 @@ export function move(
         if (arrived) return undone(`${to} lost ${group} before it ran there; ${now}`);
         const tie = knownTies(ledger).find(({ groups }) => groups.includes(group));
         const wasStopped = wouldStop && lease.state === "held" && lease.token !== before.token;
+        const holder = lease.holder?.node;
+        if (wasStopped && holder !== before.holder?.node)
+          return undone(`${group} went to ${holder}, and not to ${to}: ${tie?.text ?? lease.reason}`);
         const why = wasStopped
           ? `it was stopped, and starts there again: ${lease.reason}`
           : "the move was taken back";
-        return undone(`${group} stays on ${lease.holder?.node ?? "nobody"}: ${tie?.text ?? why}`);
+        return undone(`${group} stays on ${holder ?? "nobody"}: ${tie?.text ?? why}`);
       }
       if (lease.state === "vacant") {
         const refusal = whyHeldByRefusal(lease);

@@ -145,6 +145,10 @@ test("a move whose target turns out unfit says that the group was stopped, and w
     lastLine(moveToN2, on("n1", MOVING), back),
     "failure: web stays on n1: it was stopped, and starts there again: /etc/fstab on n2 mounts its disk",
   );
+  assert.equal(
+    lastLine(moveToN2, on("n1", MOVING), on("n3", { token: 9n, reason: "n2 can reach a disk of n1" })),
+    "failure: web went to n3, and not to n2: n2 can reach a disk of n1",
+  );
 });
 
 test("a restart of an older release that does not happen points to the log that has the reason", (t) => {
