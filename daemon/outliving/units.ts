@@ -1,5 +1,6 @@
 import { formatDuration } from "../../configuration/duration.ts";
 import { DEFAULTS } from "../../configuration/members.ts";
+import { impliesHardProofs } from "../../consensus/ledger/fencepolicy.ts";
 import type { UnitMember } from "../../consensus/ledger/spec.ts";
 import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
 import { hasOwnGuard } from "../../services/agents/reserved.ts";
@@ -61,7 +62,20 @@ export function stopCommandFault(group: GroupSpec, unit: string, state: UnitStat
         `${otherwise}give it an ExecStopPost=: systemctl edit ${name}`
       );
   }
+  const script = initScriptOf(state);
+  // The unmount of a disk shows what such a stop has left.
+  if (script !== undefined && group.proofs === "hard" && !group.members.some(impliesHardProofs))
+    return (
+      `systemd has made ${unit} of an init script, and believes a stop that does nothing; ` +
+      `write {lsb: ${script}} in its place, which also asks for its status`
+    );
   return null;
+}
+
+/** The script of which systemd has made the unit, unless a pid file tells systemd whether it runs. */
+function initScriptOf({ path = "", remainsAfterExit, starts = [] }: UnitState): string | undefined {
+  if (!remainsAfterExit || !path.includes("/systemd/generator")) return undefined;
+  return starts.flatMap(([program = ""]) => /\/init\.d\/([^/]+)$/.exec(program)?.[1] ?? [])[0];
 }
 
 /** Only its author knows whether a server's ExecStopPost= ends something that a successor would meet. */

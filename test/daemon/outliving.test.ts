@@ -135,6 +135,15 @@ test("a server, an init script's unit and a unit without a stop command need not
     assert.equal(await said(shown), "");
 });
 
+test("G8: with hard proofs, the unit that systemd makes of an init script is refused for the script", async () => {
+  const made =
+    `${EXPORT.replace("oneshot", "forking")}FragmentPath=/run/systemd/generator.late/export.service\n` +
+    "ExecStart={ path=/etc/init.d/export ; argv[]=/etc/init.d/export start ; ignore_errors=no ; status=0/0 }\n";
+  assert.match(await said(made, "hard"), /^refused: .*write \{lsb: export\} in its place/);
+  assert.equal(await said(made), "");
+  assert.equal(await said(made.replace("RemainAfterExit=yes", "RemainAfterExit=no"), "hard"), "");
+});
+
 test("G8: a new container outside the guard is refused, and one in force gets a warning", async () => {
   const check = (command: string, more = "", isInForce = false) => {
     const yaml = yamlWith(`{command: [${command}]}`, more);
