@@ -270,7 +270,9 @@ export function missingUnit(
   { loaded, file }: Pick<UnitState, "loaded" | "file">,
 ): string | null {
   if (loaded) return null;
-  if (!file.startsWith("masked")) return `the unit ${unit} is not known to systemd here`;
+  if (file === "") return `the unit ${unit} is not known to systemd here`;
+  if (!file.startsWith("masked"))
+    return `systemd cannot load the unit ${unit}; see: systemctl status ${unit}`;
   // One that was masked until the next boot is unmasked in the same way.
   const until = file === "masked-runtime" ? "--runtime " : "";
   return `the unit ${unit} is masked; run: systemctl unmask ${until}${unit}`;

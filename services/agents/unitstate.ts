@@ -33,6 +33,8 @@ export interface UnitState {
   /** The words of all its start and stop commands. */
   readonly starts?: readonly (readonly string[])[];
   readonly stops?: readonly (readonly string[])[];
+  /** Those of its ExecStopPost= alone. */
+  readonly cleanups?: readonly (readonly string[])[];
   /** The active targets and triggers between it and its parts. A start would skip what those bring up. */
   readonly activeTargets?: readonly string[];
   /** How often systemd has started it by Restart= since its last other start. */
@@ -364,6 +366,7 @@ export function stateOf(
     cleanup: cleanupOf(output),
     starts: commandsIn(output, "ExecStart"),
     stops: commandsIn(output, "ExecStop"),
+    cleanups: commandsIn(output, "ExecStopPost"),
     workingDirectory: value("WorkingDirectory").replace(/^[-!]/, "") || "/",
     user: value("User"),
     hasPamName: value("PAMName") !== "",

@@ -287,6 +287,7 @@ export class CgroupRunner implements ServiceRunner {
         : this.#runWatchedUnit(spec, granted, service);
     const start = async (): Promise<void> => {
       if (adopted) void this.#watches.adoptedUnit(spec, service, state);
+      else if (state !== null) this.#noteStopCommands(spec, state, null);
       const cgroups = adopted || state === null ? [] : endingByStop(state).map(({ cgroup }) => cgroup);
       if (cgroups.length === 0) return run();
       service.bootUnits = await bootUnitsOfStart(
@@ -337,6 +338,7 @@ export class CgroupRunner implements ServiceRunner {
       void this.#queues.inTurn(name, () => this.#follow(spec, granted, service, state));
     const waiting = (state: UnitState): void => {
       void service.orders?.cover(state);
+      this.#noteStopCommands(spec, state, this.#endings.runsOf(name) ?? {});
       if (state.busy && !covers(service, state)) follow(state);
     };
     const running = (state: UnitState): void => {
@@ -354,20 +356,24 @@ export class CgroupRunner implements ServiceRunner {
     );
   }
 
-  #letStop(
-    { name, unit, startTimeout }: UnitSpec,
-    service: RunningService,
-    state: UnitState,
-    before: Runs | null,
-  ): void {
+  #letStop(spec: UnitSpec, service: RunningService, state: UnitState, before: Runs | null): void {
+    const { name, unit, startTimeout } = spec;
     const record = runsOf(unit, state, before, startTimeout, () => this.#places.scopes(name));
     try {
       this.#endings.recordRuns(name, record);
-      this.#places.stopCommands.note(name, unit, state, record, this.#reservations.hasHardProofs(unit));
     } catch (error) {
       this.#options.onTrouble(name, `the next daemon would not wait for its ExecStop=: ${messageOf(error)}`);
     }
+    this.#noteStopCommands(spec, state, record);
     service.guard.letStop(this.#endings.spared(name));
+  }
+
+  #noteStopCommands({ name, unit }: UnitSpec, state: UnitState, record: Runs | null): void {
+    try {
+      this.#places.stopCommands.note(name, unit, state, record, this.#reservations.hasHardProofs(unit));
+    } catch (error) {
+      this.#options.onTrouble(name, `the loss of a stop command would be missed: ${messageOf(error)}`);
+    }
   }
 
   /** Guards a unit that an operator or an upgrade has restarted in another slice, or given another part (G8). */
@@ -478,6 +484,9 @@ export class CgroupRunner implements ServiceRunner {
     hardGroups: readonly string[] = [],
   ): Promise<void> {
     this.#watches.hardGroups = hardGroups;
+    // This follows each reload of systemd. The member's stop asks again.
+    for (const { name } of units)
+      this.#queues.inTurn(name, () => this.#places.stopCommands.review(name)).catch(() => {});
     return this.#reservations.set(units, this.#places.units(), reloadAfter);
   }
 

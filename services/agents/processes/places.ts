@@ -57,7 +57,7 @@ export class ServicePlaces {
     this.endings = new Endings(this);
     mkdirSync(runtimeDirectory, { recursive: true, mode: 0o700 });
     this.#unitCgroups = recallUnitCgroups(runtimeDirectory);
-    this.stopCommands = new StopCommands(runtimeDirectory);
+    this.stopCommands = new StopCommands(runtimeDirectory, warn);
     this.leftWork = new LeftWork(runtimeDirectory);
     this.openStarts = new OpenStarts(runtimeDirectory, this, warn);
     markBoot(runtimeDirectory);

@@ -1,54 +1,102 @@
 /**
- * Notes which of a member's units end only by a stop command. systemd drops that command when a unit is masked, removed
+ * Notes which of a member's units end only by their stop commands. systemd drops those when a unit is masked, removed
  * or rewritten, and its stop then succeeds without having done anything (G8).
  */
 import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { isDeepStrictEqual } from "node:util";
 import { LeaseholdError } from "../../../errors.ts";
 import { filesOf } from "../files.ts";
 import type { Runs } from "../processless.ts";
 import { Sightings, sightingsIn } from "../resources/sightings.ts";
 import { bootId } from "../storage/kernelfiles.ts";
 import { attempt } from "../tags.ts";
-import { type UnitState, unitStates } from "../unit.ts";
+import { runs, type UnitState, unitStates } from "../unit.ts";
 
-const hasStopCommand = (state: UnitState | undefined): boolean =>
-  state?.loaded === true &&
-  (state.endsBy !== undefined || state.cleanup !== undefined || (state.stops ?? []).length > 0);
+interface Need {
+  /** Of a unit without a process, all stop commands count. Of a server, only its ExecStopPost= do. */
+  readonly of: "stops" | "cleanups";
+  /** A command that takes the place of another is believed, as after an upgrade. */
+  readonly count: number;
+  readonly startedAt: number;
+  /** `lacking`: it runs without some. `skipped`: it has ended so. */
+  readonly phase: "whole" | "lacking" | "skipped";
+}
+
+/** By unit. */
+type Needs = Readonly<Record<string, Need>>;
+
+const countIn = (state: UnitState, of: Need["of"]): number => new Set(state[of]?.map(String)).size;
+
+function needOf(state: UnitState, run: Runs[string] | undefined, hasHardProofs: boolean): Need | undefined {
+  const isProcessless = run?.isProcessless ?? state.remainsAfterExit;
+  const of = isProcessless ? "stops" : hasHardProofs && state.cleanup !== undefined ? "cleanups" : undefined;
+  const count = of === undefined ? 0 : countIn(state, of);
+  return of && count > 0 ? { of, count, startedAt: state.startedAt, phase: "whole" } : undefined;
+}
+
+/** What a new state makes of a need. Undefined once the unit has ended with its commands. */
+function judged(need: Need, state: UnitState): Need | undefined {
+  const isWhole = countIn(state, need.of) >= need.count;
+  const wasWhole = need.phase === "whole";
+  if (need.phase === "skipped") return need;
+  if (!runs(state) && state.active !== "deactivating" && !state.busy)
+    return isWhole && wasWhole ? undefined : { ...need, phase: "skipped" };
+  if (!wasWhole && state.startedAt !== need.startedAt) return { ...need, phase: "skipped" };
+  // Commands that come back in the middle of a stop may be too late.
+  const phase = isWhole && (wasWhole || runs(state)) ? "whole" : "lacking";
+  return { ...need, startedAt: state.startedAt, phase };
+}
 
 export class StopCommands {
   readonly #runtimeDirectory: string;
   readonly #sightings: Sightings;
+  readonly #warn: (name: string, text: string) => void;
 
-  constructor(runtimeDirectory: string) {
-    this.#runtimeDirectory = runtimeDirectory;
+  constructor(runtimeDirectory: string, warn: (name: string, text: string) => void) {
+    [this.#runtimeDirectory, this.#warn] = [runtimeDirectory, warn];
     // With ProcSubset=pid, the daemon sees no boot id.
     this.#sightings = new Sightings(runtimeDirectory, attempt(bootId, ""));
   }
 
-  /** Call it with each state of a running member. A unit stays noted until the member's end. */
-  note(name: string, unit: string, state: UnitState, runs: Runs, hasHardProofs: boolean): void {
-    const noted = this.#notedFor(name);
-    const added = [[unit, state] as const, ...state.parts].flatMap(([each, own]) => {
-      const needsIt = runs[each]?.isProcessless || (hasHardProofs && own.cleanup !== undefined);
-      return needsIt && hasStopCommand(own) && !noted.includes(each) ? each : [];
-    });
-    if (added.length === 0) return;
-    const file = this.#fileOf(name);
-    writeFileSync(`${file}.new`, [...noted, ...added].join("\n"), { mode: 0o600 });
-    renameSync(`${file}.new`, file);
+  /** Call it with each state of a member. `record` is null before its start. */
+  note(name: string, unit: string, state: UnitState, record: Runs | null, hasHardProofs: boolean): void {
+    const states = new Map([[unit, state], ...state.parts]);
+    const needs = { ...this.#judged(name, states) };
+    for (const [each, own] of states) {
+      if ((needs[each]?.phase ?? "whole") !== "whole" || (record !== null && !runs(own))) continue;
+      const need = needOf(own, record?.[each], hasHardProofs);
+      if (need === undefined) delete needs[each];
+      else needs[each] = need;
+    }
+    this.#keep(name, needs);
   }
 
-  /** Whether a stop of the member cannot have run them all. That lasts until an operator's `forget`. */
+  /** Asks systemd, which no longer lists a masked part with its unit. Call it after a reload. */
+  async review(name: string): Promise<void> {
+    const units = Object.keys(this.#needsOf(name));
+    if (units.length > 0) this.#keep(name, this.#judged(name, await unitStates(units)));
+  }
+
+  /** Before a stop: the commands may have come back since the last look. */
+  async reviewIfLacking(name: string): Promise<void> {
+    if (Object.values(this.#needsOf(name)).some(({ phase }) => phase === "lacking")) await this.review(name);
+  }
+
+  /** Those that have not ended. After the member's stop, these are the parts that have lost their PartOf=. */
+  async unended(name: string): Promise<string[]> {
+    await this.review(name);
+    return Object.keys(this.#needsOf(name));
+  }
+
+  /** Of a member that is down. It lasts until an operator's `forget`. */
   async wereSkipped(name: string): Promise<boolean> {
-    const [noted, member] = [this.#notedFor(name), { name, shape: "stop commands" }];
-    const states = noted.length === 0 ? undefined : await unitStates(noted);
-    if (noted.some((unit) => !hasStopCommand(states?.get(unit)))) {
-      this.#sightings.add(member);
-      // In a full folder, only this list would tell the next daemon.
-      if (sightingsIn(this.#runtimeDirectory).some((each) => each.name === name))
-        rmSync(this.#fileOf(name), { force: true });
-    }
-    return this.#sightings.has(member);
+    await this.review(name);
+    const ended = Object.entries(this.#needsOf(name)).map(([unit, need]): [string, Need] => [
+      unit,
+      need.phase === "whole" ? need : { ...need, phase: "skipped" },
+    ]);
+    this.#keep(name, Object.fromEntries(ended));
+    return this.#sightings.has(memberOf(name));
   }
 
   /** Throws LeaseholdError "service". */
@@ -61,16 +109,42 @@ export class StopCommands {
       );
   }
 
-  #fileOf(name: string): string {
-    return filesOf(this.#runtimeDirectory, name).stopCommands;
+  #judged(name: string, states: ReadonlyMap<string, UnitState>): Needs {
+    const entries = Object.entries(this.#needsOf(name)).flatMap(([unit, before]) => {
+      const state = states.get(unit);
+      const need = state === undefined ? before : judged(before, state);
+      if (need?.phase === "lacking" && before.phase === "whole")
+        this.#warn(name, `${unit} has lost a stop command; put that back before it stops, or its stop fails`);
+      return need === undefined ? [] : [[unit, need] as const];
+    });
+    return Object.fromEntries(entries);
   }
 
-  #notedFor(name: string): string[] {
+  #keep(name: string, needs: Needs): void {
+    let kept = Object.entries(needs);
+    if (kept.some(([, { phase }]) => phase === "skipped")) {
+      this.#sightings.add(memberOf(name));
+      // In a full folder, only the former list would tell the next daemon.
+      if (!sightingsIn(this.#runtimeDirectory).some((each) => each.name === name)) return;
+      kept = kept.filter(([, { phase }]) => phase !== "skipped");
+    }
+    const [file, next] = [filesOf(this.#runtimeDirectory, name).stopCommands, Object.fromEntries(kept)];
+    if (isDeepStrictEqual(next, this.#needsOf(name))) return;
+    if (kept.length === 0) rmSync(file, { force: true });
+    else {
+      writeFileSync(`${file}.new`, JSON.stringify(next), { mode: 0o600 });
+      renameSync(`${file}.new`, file);
+    }
+  }
+
+  #needsOf(name: string): Needs {
     try {
-      return readFileSync(this.#fileOf(name), "utf8").split("\n");
+      return JSON.parse(readFileSync(filesOf(this.#runtimeDirectory, name).stopCommands, "utf8"));
     } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === "ENOENT") return [];
+      if ((error as NodeJS.ErrnoException).code === "ENOENT") return {};
       throw error;
     }
   }
 }
+
+const memberOf = (name: string) => ({ name, shape: "stop commands" });

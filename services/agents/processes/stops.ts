@@ -172,9 +172,11 @@ export class ServiceStops {
 
   /** Never throws. The caller goes on to `#clear`, which kills the service and verifies that it is gone. */
   async stopInOrder(name: string, unit: string, timeout: Millis): Promise<void> {
+    await this.#places.stopCommands.reviewIfLacking(name).catch(() => {}); // `#clear` asks again
     try {
       const processless = await this.#endings.processless(name, timeout);
       for (const each of namesOf(this.#places.unitOf(name), unit)) await stopUnit(each, timeout, processless);
+      for (const each of await this.#places.stopCommands.unended(name)) await stopUnit(each, timeout, []);
     } catch (error) {
       this.#options.onTrouble(name, `${unit} was not stopped in order and is killed: ${messageOf(error)}`);
     }

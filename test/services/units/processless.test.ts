@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
-import { test } from "node:test";
+import { type TestContext, test } from "node:test";
 import { NOT_ADOPTED } from "../../../services/resources.ts";
 import { EXPORT, FORGET, judged, prepare } from "./exports.ts";
 import { has, machine, newDriver, ONCE, until } from "./machine.ts";
@@ -244,26 +244,39 @@ test("G8: a restart by hand that fails does not hide a failed stop", async () =>
 
 const CLEANING = "[Service]\nExecStart=/bin/sleep 1000\nExecStopPost=/bin/sh -c ': > /run/closed'\n";
 const MASK = "ln -sf /dev/null lost.service";
+const PART = `[Unit]\nPartOf=top.service\n${EXPORT}`;
+const inUnits = (line: string) =>
+  machine.run(["sh", "-ec", `cd /etc/systemd/system; ${line}; systemctl daemon-reload`]);
+
+/** Installs the text as lost.service, and reserves that or the unit that wants it. */
+async function reserveLost(t: TestContext, text: string, unit = "lost.service") {
+  t.after(() => machine.tryRun(["sh", "-c", "systemctl stop lost; rm -f /etc/systemd/system/lost.service"]));
+  await machine.write("/etc/systemd/system/lost.service", text);
+  const top = "[Unit]\nWants=lost.service\nAfter=lost.service\n[Service]\nExecStart=/bin/sleep 1001\n";
+  await machine.write("/etc/systemd/system/top.service", top);
+  await prepare("systemctl daemon-reload");
+  const driver = newDriver();
+  await driver.ask("reserve", { unit, hard: true });
+  return driver;
+}
+
+const forgetLoss = () => machine.run(["sh", "-c", "rm /run/leasehold-test/@active-*-group.unit"]);
 
 for (const [what, text, change, unit = "lost.service"] of [
   ["a masked unit", EXPORT, MASK],
   ["a removed one that forks", EXPORT.replace("oneshot", "forking"), "rm lost.service"],
   ["a rewritten one", EXPORT, "sed -i /ExecStop/d lost.service"],
   ["a masked server", CLEANING, MASK],
-  ["a masked part", `[Unit]\nPartOf=top.service\n${EXPORT}`, MASK, "top.service"],
+  ["a masked part", PART, MASK, "top.service"],
+  ["a server that keeps its ExecStop=", `${CLEANING}ExecStop=/bin/true\n`, "sed -i /StopPost/d lost.service"],
+  [
+    "a unit that keeps another command",
+    `${EXPORT}\nExecStopPost=/bin/true\n`,
+    "sed -i /Stop=/d lost.service",
+  ],
 ] as const)
   test(`G8: the stop of ${what} has failed until an operator's word, also for the next daemon`, async (t) => {
-    const inUnits = (line: string) =>
-      machine.run(["sh", "-ec", `cd /etc/systemd/system; ${line}; systemctl daemon-reload`]);
-    t.after(() =>
-      machine.tryRun(["sh", "-c", "systemctl stop lost; rm -f /etc/systemd/system/lost.service"]),
-    );
-    await machine.write("/etc/systemd/system/lost.service", text);
-    const top = "[Unit]\nWants=lost.service\nAfter=lost.service\n[Service]\nExecStart=/bin/sleep 1001\n";
-    await machine.write("/etc/systemd/system/top.service", top);
-    await prepare("systemctl daemon-reload");
-    const driver = newDriver();
-    await driver.ask("reserve", { unit, hard: true });
+    const driver = await reserveLost(t, text, unit);
     assert.equal((await driver.ask("start", { unit })).ok, true);
     await inUnits(change);
     assert.match(String((await driver.ask("stop")).value), /has lost its stop command.*forget group.unit/);
@@ -273,9 +286,66 @@ for (const [what, text, change, unit = "lost.service"] of [
     const next = newDriver();
     assert.deepEqual((await next.ask("running")).value, ["group.unit"]);
     assert.equal((await next.ask("stop")).ok, false);
-    await machine.run(["sh", "-c", "rm /run/leasehold-test/@active-*-group.unit"]);
+    await forgetLoss();
     assert.equal((await next.ask("stop")).ok, true);
   });
+
+test("G8: so has that of a unit which is masked during its start", async (t) => {
+  const waits = "ExecStart=/bin/sh -c ': > /run/begun; until [ -e /run/go ]; do sleep 0.1; done'";
+  const driver = await reserveLost(t, `${EXPORT}\n${waits}\n`);
+  const started = driver.ask("start", { unit: "lost.service" });
+  await until("its start", () => has("/run/begun"));
+  await inUnits(MASK);
+  await machine.write("/run/go", "");
+  await started;
+  assert.match(String((await driver.ask("stop")).value), /has lost its stop command/);
+  await forgetLoss();
+  assert.equal((await driver.ask("stop")).ok, true);
+});
+
+test("G8: a unit may be masked while it runs, but not while it stops", async (t) => {
+  const driver = await reserveLost(t, EXPORT);
+  async function whileMasked(line: string): Promise<unknown> {
+    await driver.ask("start", { unit: "lost.service" });
+    driver.troubles.length = 0;
+    await inUnits(`mv lost.service /run; ${MASK}`);
+    await until("the warning", () => driver.troubles.some((text) => text.includes("put that back")));
+    await inUnits(`${line}; mv /run/lost.service .`);
+    return (await driver.ask("stop")).value;
+  }
+  assert.equal(await whileMasked("true"), null);
+  assert.match(String(await whileMasked("systemctl stop lost")), /has lost its stop command/);
+  await forgetLoss();
+  assert.equal((await driver.ask("stop")).ok, true);
+});
+
+for (const [what, text, change] of [
+  ["a command that is replaced", CLEANING, "sed -i s/closed/shut/ lost.service"],
+  ["a typing error beside its commands", CLEANING, "echo ExecStart=/bin/true >>lost.service"],
+] as const)
+  test(`G8: a unit stops well after ${what}`, async (t) => {
+    const driver = await reserveLost(t, text);
+    await driver.ask("start", { unit: "lost.service" });
+    await inUnits(change);
+    assert.equal((await driver.ask("stop")).value, null);
+  });
+
+test("G8: a part that has lost its PartOf= is stopped all the same", async (t) => {
+  const driver = await reserveLost(t, PART, "top.service");
+  await driver.ask("start", { unit: "top.service" });
+  await inUnits("sed -i /PartOf/d lost.service");
+  assert.equal((await driver.ask("stop")).value, null);
+  assert.equal((await machine.tryRun(["systemctl", "is-active", "lost"])).stdout, "inactive\n");
+});
+
+test("G8: a part that has stopped in order may be removed", async (t) => {
+  const driver = await reserveLost(t, PART, "top.service");
+  await driver.ask("start", { unit: "top.service" });
+  await machine.run(["systemctl", "stop", "lost"]);
+  await until("its end to be seen", async () => !(await has("/run/leasehold-test/group.unit.stop-commands")));
+  await inUnits("rm lost.service; sed -i /lost/d top.service");
+  assert.equal((await driver.ask("stop")).value, null);
+});
 
 test("G8: a script of the default type that leaves no process must stop it too", async () => {
   await prepare(": > busy");
