@@ -36,9 +36,13 @@ const LASTING: Readonly<Record<number, "wrong-here" | "wrong-everywhere">> = {
 };
 /** Agents keep their state here. Pacemaker makes it, and otherwise only systemd does. */
 const STATE_FOLDER = "/run/resource-agents";
-/** IPaddr2 finds no interface while the link is down, and its stop then does nothing. For LVS it keeps one on lo. */
-const DROP_ADDRESS = `ip -o address show to "$0" 2>/dev/null | while read -r _ name _ address _; do
-  [ "$name" = lo ] || ip address del "$address" dev "$name" || exit
+/**
+ * IPaddr2 finds no interface while the link is down, and its stop then does nothing. For LVS it keeps one on lo. It
+ * takes the address, and the member's `nic` and `network_namespace`, which may be empty.
+ */
+const DROP_ADDRESS = `ip \${2:+-n "$2"} -o address show \${1:+dev "\${1%%:*}"} to "$0" 2>/dev/null |
+while read -r _ name _ address _; do
+  [ "$name" = lo ] || ip \${2:+-n "$2"} address del "$address" dev "$name" || exit
 done`;
 const UNIMPLEMENTED = 3;
 const SECRET = /pass|secret|token|key$/i;
@@ -64,24 +68,39 @@ function makeStateFolder(): void {
   }
 }
 
-export function ocfAgent({ subject, parameters, monitor }: Resource): ResourceAgent {
+async function callAgent(
+  { subject, parameters, monitor }: Resource,
+  run: RunProgram,
+  action: string,
+  { name, timeout, recurs }: Operation,
+): Promise<Ran> {
   const entries = Object.entries(parameters);
   const secrets = entries.flatMap(([name, value]) => (SECRET.test(name) && value !== "" ? [value] : []));
-  async function call(run: RunProgram, action: string, { name, timeout, recurs }: Operation): Promise<Ran> {
-    const environment = {
-      ...ocfEnvironment(subject, name),
-      OCF_CHECK_LEVEL: String(recurs ? monitor.depth : 0),
-      // Not part of the API. Agents plan their stop by the first, and know a probe by the second.
-      OCF_RESKEY_CRM_meta_timeout: String(timeout),
-      OCF_RESKEY_CRM_meta_interval: String(recurs ? monitor.every : 0),
-      ...Object.fromEntries(entries.map(([key, value]) => [`OCF_RESKEY_${key}`, value])),
-    };
-    const ran = await run([ocfProgram(subject), action], environment);
-    const said = secrets.reduce((text, secret) => text.replaceAll(secret, "***"), ran.summary);
-    // Those say 6 of an image that only this node lacks.
-    const cause = ran.status === 6 && isEngineAgent(subject) ? "wrong-here" : LASTING[ran.status ?? 1];
-    return { ...ran, summary: `${action} ${said}${cause === undefined ? "" : `; ${PHRASES[cause]}`}`, cause };
-  }
+  const environment = {
+    ...ocfEnvironment(subject, name),
+    OCF_CHECK_LEVEL: String(recurs ? monitor.depth : 0),
+    // Not part of the API. Agents plan their stop by the first, and know a probe by the second.
+    OCF_RESKEY_CRM_meta_timeout: String(timeout),
+    OCF_RESKEY_CRM_meta_interval: String(recurs ? monitor.every : 0),
+    ...Object.fromEntries(entries.map(([key, value]) => [`OCF_RESKEY_${key}`, value])),
+  };
+  const ran = await run([ocfProgram(subject), action], environment);
+  const said = secrets.reduce((text, secret) => text.replaceAll(secret, "***"), ran.summary);
+  // Those say 6 of an image that only this node lacks.
+  const cause = ran.status === 6 && isEngineAgent(subject) ? "wrong-here" : LASTING[ran.status ?? 1];
+  return { ...ran, summary: `${action} ${said}${cause === undefined ? "" : `; ${PHRASES[cause]}`}`, cause };
+}
+
+const isRejection = ({ status }: Ran): boolean => status !== 0 && status !== UNIMPLEMENTED;
+
+/** Whether the agent misses a file or a program, or finds fault with its parameters. */
+export const rejectsSetup = async (resource: Resource, operation: Operation): Promise<boolean> =>
+  isRejection(await callAgent(resource, operation.run, "validate-all", operation));
+
+export function ocfAgent(resource: Resource): ResourceAgent {
+  const { subject, parameters } = resource;
+  const call = (run: RunProgram, action: string, operation: Operation) =>
+    callAgent(resource, run, action, operation);
   async function ask(operation: Operation): Promise<Health> {
     const { status, summary, cause } = await call(operation.run, "monitor", operation);
     return { state: STATES[status ?? 1] ?? "failed", why: `${subject} ${summary}`, cause };
@@ -106,14 +125,18 @@ export function ocfAgent({ subject, parameters, monitor }: Resource): ResourceAg
       if (health.state === "failed") operation.warn(`before this start, ${health.why}`);
       // This only explains. Some agents, nginx among them, reject parameters with which they start well.
       const valid = await call(run, "validate-all", operation).catch(() => null);
-      if (valid?.status && valid.status !== UNIMPLEMENTED) operation.warn(`${subject} ${valid.summary}`);
+      if (valid?.status && isRejection(valid)) operation.warn(`${subject} ${valid.summary}`);
       throw new ResourceError(`${subject} ${started.summary}`, started.cause);
     },
     monitor: examine,
     async stop(operation) {
       await succeed(subject, call(operation.run, "stop", operation));
-      if (/^heartbeat:IPaddr2?$/.test(subject) && parameters.ip)
-        await succeed("the removal of its address", operation.run(["sh", "-c", DROP_ADDRESS, parameters.ip]));
+      const { ip, nic = "", network_namespace: namespace = "" } = parameters;
+      if (/:IPaddr2?$/.test(subject) && ip)
+        await succeed(
+          "the removal of its address",
+          operation.run(["sh", "-c", DROP_ADDRESS, ip, nic, namespace]),
+        );
     },
   };
 }

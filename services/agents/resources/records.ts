@@ -29,6 +29,8 @@ export interface ResourceRecord {
   /** The same for its monitors, whose watch lasts as long as the resource runs. */
   readonly openOfMonitors?: OpenRequests | undefined;
   readonly programs?: Programs;
+  /** The name that its file gave its guest at the start. */
+  readonly guest?: string | undefined;
 }
 
 const SUFFIX = ".resource";

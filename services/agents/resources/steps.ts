@@ -23,7 +23,7 @@ import type { MountPoints } from "../storage/mountpoints.ts";
 import { notedMount } from "../storage/ownmount.ts";
 import { thaw } from "../storage/preparations.ts";
 import { emptyMember, scopesOf, tagOf } from "../tags.ts";
-import { type Health, works } from "./agent.ts";
+import { type Health, type Operation, works } from "./agent.ts";
 import {
   callsOfScript,
   type NoteDeps,
@@ -33,8 +33,10 @@ import {
   unitsOnlyOf,
   watchLaterRequests,
 } from "./askednotes.ts";
+import { guestNameOf, requireSameGuest } from "./guestnames.ts";
 import { agentOf, givesOwnOrders, isPackagedStorage, mayWrapUnits, missingAgent } from "./kinds.ts";
 import { lsbProgram } from "./lsb.ts";
+import { rejectsSetup } from "./ocf.ts";
 import { hasLeftovers, operate } from "./operations.ts";
 import type { ResourceRecord } from "./records.ts";
 import { Sightings } from "./sightings.ts";
@@ -100,8 +102,9 @@ export async function startResource(
   if (spec.mayNotOrder && givesOwnOrders(spec)) await noteJobs();
   const openRequests = spec.reliesOnGuard ? undefined : { beganAt: bootNow(), calls: [] };
   // The stop before this start has removed the last record.
+  let guest: string | undefined;
   const record = (phase: ResourceRecord["phase"]) =>
-    deps.records.put({ openRequests, ...deps.records.get(name), spec, marks, phase });
+    deps.records.put({ openRequests, guest, ...deps.records.get(name), spec, marks, phase });
   const missing = missingAgent(spec);
   if (missing !== null) throw wrongHere(missing);
   const cgroup = join(deps.home, name);
@@ -109,6 +112,7 @@ export async function startResource(
     operate(deps, { name, action: "start", timeout, marks, cancel }, async (operation) => {
       const misplaced = await deps.mountPoints.whyMisplaced(spec, operation.run);
       if (misplaced !== null) throw wrongHere(misplaced);
+      if (!spec.reliesOnGuard) guest = await guestNameOf(spec, operation.run);
       await agentOf(spec).start({
         ...operation,
         // A start that is refused before its first change leaves nothing to stop.
@@ -248,21 +252,25 @@ export function thawingIfSlow(deps: StepDeps, name: string, stopped: Promise<voi
 }
 
 /** These answer a monitor with "stopped" unless they lack something. Others may answer 1 when all is well. */
-const SAYS_STOPPED = /^heartbeat:(VirtualDomain|exportfs|oraasm|oracle|oralsnr)$/;
+const SAYS_STOPPED = /:(VirtualDomain|exportfs|oraasm|oracle|oralsnr)$/;
 /** These lack only an interface or an address, with which Linux removes their routes. See ocf.ts for IPaddr2. */
-const ENDS_IN_KERNEL = /^heartbeat:(IPaddr2?|IPsrcaddr|Route)$/;
+const ENDS_IN_KERNEL = /:(IPaddr2?|IPsrcaddr|Route)$/;
 
 /**
  * An agent that has lost its configuration or program answers a stop with 0, and a probe with "stopped". Only its
  * recurring monitor tells (X1). Of storage, the kernel's word counts.
  */
 async function requireAbleToStop(deps: StepDeps, record: Marked, probed: Health): Promise<void> {
-  const { spec } = record;
+  const { spec, marks } = record;
   if (spec.kind !== "ocf" || spec.reliesOnGuard || ENDS_IN_KERNEL.test(spec.subject)) return;
   const saysStopped = SAYS_STOPPED.test(spec.subject);
   if (!saysStopped && diskNameOf(spec) !== "") return;
   const { state, cause, why } = isLasting(probed.cause) ? probed : await examine(deps, record, "monitor");
-  if (isLasting(cause) || (state !== "stopped" && saysStopped))
+  const lacksSomething = async (): Promise<boolean> => {
+    const request = { name: spec.name, action: "probe", timeout: spec.monitor.timeout, marks } as const;
+    return saysStopped || (await operate(deps, request, (operation) => rejectsSetup(spec, operation)));
+  };
+  if (isLasting(cause) || (state !== "stopped" && (await lacksSomething())))
     throw new Error(
       `its stop may have done nothing, because ${why}. Put back what it lacks, and the stop goes on`,
     );
@@ -272,7 +280,7 @@ async function requireAbleToStop(deps: StepDeps, record: Marked, probed: Health)
 export async function stopResource(deps: StepDeps, name: string, timeout: Millis): Promise<void> {
   const record = deps.records.get(name);
   if (record === undefined) return;
-  const { spec, marks, phase } = record;
+  const { spec, marks, phase, guest } = record;
   const killProcesses = () => emptyMember(deps.runtimeDirectory, name, join(deps.home, name), KILL_MS);
   if (phase === "up") deps.records.put({ ...record, phase: "stopping" });
   // A start that still runs, also one of an earlier daemon, could undo the stop.
@@ -283,7 +291,11 @@ export async function stopResource(deps: StepDeps, name: string, timeout: Millis
   await resumed.catch(() => {});
   // A monitor that writes to a frozen file system would keep the stop from beginning.
   if (hasLeftovers(deps, name)) await thawMount(deps, record);
-  const failure = await operate(deps, request, agentOf(spec).stop).then(
+  const stop = async (operation: Operation): Promise<void> => {
+    if (guest !== undefined) await requireSameGuest(spec, guest, operation.run);
+    await agentOf(spec).stop(operation);
+  };
+  const failure = await operate(deps, request, stop).then(
     () => null,
     (error) => new ResourceError(messageOf(error), causeOf(error)),
   );

@@ -119,6 +119,16 @@ test("X1: the address of IPaddr2 goes although its link is down", { skip: lacks(
   assert.notEqual(found("ip address show to 198.51.100.1"), "");
 });
 
+test("the stop of IPaddr2 leaves the same address on another link", { skip: lacks("IPaddr2") }, async () => {
+  sh("ip link add vlan5 up type veth peer name vlan6; ip link set vlan6 up");
+  sh("ip address add 203.0.113.1/24 dev vlan5");
+  const spec = specOf("ocf: IPaddr2, params: {ip: 203.0.113.10, cidr_netmask: 24, nic: vlan5, arp_count: 1}");
+  await start(spec);
+  sh("ip address add 203.0.113.10/32 dev vlan6; ip link set vlan5 down");
+  await runner.stop(spec.name, 0);
+  assert.match(found("ip -o address show to 203.0.113.10"), /^\d+: vlan6 [^\n]*$/);
+});
+
 /** Stands in for virsh, with a file for the guest. */
 const VIRSH = `#!/bin/sh
 case "$*" in
@@ -127,7 +137,7 @@ case "$*" in
   *shutdown* | *destroy*) rm -f ${WORK}/guest ;;
 esac`;
 
-test("X1: VirtualDomain has not stopped while its file is missing", {
+test("X1: VirtualDomain has not stopped while its file is missing, or names another guest", {
   skip: lacks("VirtualDomain") || (!existsSync("/usr/bin/virsh") && "needs virsh"),
 }, async (t) => {
   writeFileSync("/run/virsh", VIRSH, { mode: 0o755 });
@@ -140,9 +150,38 @@ test("X1: VirtualDomain has not stopped while its file is missing", {
   );
   await start(spec);
   sh("mv shop.xml away.xml");
+  await assert.rejects(runner.stop(spec.name, 0), /shop.xml no longer names the guest shop/);
+  sh("sed s/shop/till/ away.xml >shop.xml");
+  await assert.rejects(runner.stop(spec.name, 0), /shop.xml no longer names the guest shop/);
+  sh("mv away.xml shop.xml; chmod -x /run/virsh");
   await assert.rejects(runner.stop(spec.name, 0), /its stop may have done nothing/);
   assert.ok(existsSync(`${WORK}/guest`));
-  sh("mv away.xml shop.xml");
+  sh("chmod +x /run/virsh");
+  await runner.stop(spec.name, 0);
+  assert.ok(!existsSync(`${WORK}/guest`));
+});
+
+const XL = `#!/bin/sh
+case "$1 $2" in
+  "list shop") [ -e ${WORK}/guest ] ;;
+  "list "?*) exit 1 ;;
+  create*) : >${WORK}/guest ;;
+  "shutdown shop" | "destroy shop") rm -f ${WORK}/guest ;;
+esac`;
+
+test("X1: nor has Xen, which then asks for another guest", { skip: lacks("Xen") }, async (t) => {
+  mkdirSync(`${WORK}/bin`);
+  writeFileSync(`${WORK}/bin/xl`, XL, { mode: 0o755 });
+  writeFileSync(`${WORK}/shop.cfg`, 'memory = 512\nname = "shop"\n');
+  const { PATH } = process.env;
+  process.env.PATH = `${WORK}/bin:${PATH}`;
+  t.after(() => Object.assign(process.env, { PATH }));
+  const spec = specOf(`ocf: Xen, params: {xmfile: ${WORK}/shop.cfg}`);
+  await start(spec);
+  sh("mv shop.cfg away.cfg");
+  await assert.rejects(runner.stop(spec.name, 0), /shop.cfg no longer names the guest shop/);
+  assert.ok(existsSync(`${WORK}/guest`));
+  sh("mv away.cfg shop.cfg");
   await runner.stop(spec.name, 0);
   assert.ok(!existsSync(`${WORK}/guest`));
 });

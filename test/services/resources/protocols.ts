@@ -191,7 +191,10 @@ test("X1: nor is the resource of an agent that has lost its configuration, thoug
     on("monitor", monitor);
     await assert.rejects(runner.stop(spec.name, 0), /its stop may have done nothing/);
   }
-  for (const action of ["monitor", "stop"]) on(action, "");
+  on("monitor", '[ "$OCF_RESKEY_CRM_meta_interval" = 0 ] && exit 7; exit 1');
+  on("validate-all", "exit 5");
+  await assert.rejects(runner.stop(spec.name, 0), /its stop may have done nothing/);
+  for (const action of ["monitor", "stop", "validate-all"]) on(action, "");
   await runner.stop(spec.name, 0);
   assert.ok(!existsSync(`${WORK}/it/there`));
 });
