@@ -487,11 +487,28 @@ test("X10, X12: a second id hides neither the disk nor its mount, and a clone is
   const { use } = await runner.survey(member, { sought: [known], isKnown: true });
   writer.kill();
   await once(writer, "exit");
-  assert.match(use ?? "", /in use under another id/, "after a lazy unmount");
+  assert.match(use ?? "", /in use under another id, as .dev.loop\d+, by a lazy unmount/);
   const takenAs = async (disk: string) =>
     (await runner.probe(member, false, { followsResource: false, taken: [{ group: "other", disk }] }))?.type;
   assert.deepEqual([await takenAs(second), await takenAs(clone)], ["unclear", undefined]);
   assert.ok(await canReach(`uuid:${known.fileSystem.split(" ")[1]} wwid:naa.7009`, listMounts()));
+});
+
+test("X10: nor does another size, the lack of an id or of the member's link, or a read-only view", async (t) => {
+  const own = await newDisk("grown");
+  await withId(t, own, "7100");
+  await sh(`truncate -s +16M grown.img; mkdir grown view; ln -s ${own} grown.link`);
+  const [member, second] = [memberOn("grown.data", `${folder}/grown.link`), await attach("grown.img")];
+  const known = await identityIn(member);
+  const use = async () => (await runner.survey(member, { sought: [known], isKnown: true })).use ?? "";
+  assert.equal(await use(), "");
+  await sh(`mount ${second} grown; sync -f grown`);
+  t.after(() => sh("umount view"));
+  assert.match(await use(), /in use under another id/);
+  await sh("mount --bind -o ro grown view; umount grown");
+  assert.match(await use(), /in use under another/);
+  await sh("rm grown.link");
+  assert.match(await use(), /in use under another/);
 });
 
 test("a disk with large sectors can be read", { skip: noXfs }, async (t) => {

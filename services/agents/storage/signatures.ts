@@ -8,7 +8,7 @@ import { type Disk, devicesOf, knownDisk } from "./disks.ts";
 import { USUAL_TYPES } from "./keeperscript.ts";
 import { namesIn, realPathOf } from "./kernelfiles.ts";
 import { attribute, extentOf, overlap } from "./media.ts";
-import { type Mount, mountsToward } from "./mounts.ts";
+import { listMounts, type Mount, mountsToward } from "./mounts.ts";
 
 const READ_MS: Millis = 30_000;
 /** How long the search for a copy waits for a device of the same size, and for any other. A takeover waits too. */
@@ -158,6 +158,31 @@ export async function devicesWith(fileSystem: string, mayBeIt: (number: string) 
   const devices = allDevices().filter((each) => !isHeld(each) && mayBeIt(each));
   const found = await Promise.all(devices.map((each) => readWithin(each, ALIKE_MS)));
   return found.filter(({ TYPE, UUID }) => `${TYPE} ${UUID}` === fileSystem);
+}
+
+/** By the device, its medium and the file system that it lacks. A takeover would otherwise read the system's disk. */
+const unrelated = new Set<string>();
+
+/** Those of them that the kernel has mounted, also in another namespace or after a lazy unmount. */
+export async function mountedDevicesWith(
+  fileSystem: string,
+  mayBeIt: (number: string) => boolean,
+): Promise<Disk[]> {
+  const type = fileSystem.replace(/ .*/, "").replace(/^ext[23]$/, "ext4");
+  const names = ["/proc/fs", "/sys/fs"].flatMap((top) => namesIn(`${top}/${type}`));
+  const mounted = [
+    ...names.map((name) => attribute(`/sys/class/block/${name}/dev`)),
+    ...listMounts().flatMap((mount) => (mount.type === type ? mount.number : [])),
+  ];
+  const keyOf = (number: string) => `${number} ${of(number, "diskseq")} ${extentOf(number)} ${fileSystem}`;
+  const unknown = [...new Set(mounted)].filter(
+    (number) => number !== "" && !unrelated.has(keyOf(number)) && mayBeIt(number),
+  );
+  const devices = unknown.length === 0 ? [] : allDevices().filter((number) => unknown.includes(number));
+  const found = await Promise.all(devices.map((number) => readWithin(number, OTHER_MS)));
+  const isIt = ({ TYPE, UUID }: Signature): boolean => `${TYPE} ${UUID}` === fileSystem;
+  for (const each of found) if (each.UUID && !isIt(each)) unrelated.add(keyOf(each.number));
+  return found.filter(isIt);
 }
 
 export interface Copy {

@@ -22,16 +22,16 @@ import { ResourceRecords } from "../resources/records.ts";
 import { Queues } from "../spawnqueue.ts";
 import { activeVolume } from "./activevolumes.ts";
 import { ruleOutMountsById } from "./bootmounts.ts";
-import { type Disk, findSource, isOf, knownDisk, mountPointOf, type Source } from "./disks.ts";
+import { findSource, isOf, knownDisk, mountPointOf } from "./disks.ts";
 import { isContainer, usersOfBlocks, usersOfDisks } from "./diskusers.ts";
 import { formerDisks, sequenceOf } from "./formerdisks.ts";
 import { identityOf, inspect, isSurelyNoneOf } from "./identity.ts";
-import { namesIn } from "./kernelfiles.ts";
 import { activeLayerOf } from "./layers.ts";
-import { attribute, devicesWithin, extentOf, extentOfMedium, isInFile, mediumOf } from "./media.ts";
+import { devicesWithin, extentOf, extentOfMedium, isInFile, mediumOf } from "./media.ts";
 import { listMounts } from "./mounts.ts";
 import { isBtrfs, mountedPartsOf } from "./parts.ts";
 import { devicesWith } from "./signatures.ts";
+import { possibleTwinsOf, useByTwin } from "./twins.ts";
 import { deviceMounts, mountsOver, nameUsers, type User } from "./users.ts";
 
 export interface SurveyRequest {
@@ -149,63 +149,21 @@ async function survey(
     (each) => seen.found === undefined || (isKnown && isAnother(each, seen.found)),
   );
   const lacksAgent = missingAgent(spec) !== null;
-  const twins = isKnown && seen.found && elsewhere.length === 0 ? alikeWithOtherId(seen.found) : [];
+  const [known] = isKnown ? sought : [];
+  const twins = known === undefined ? [] : await possibleTwinsOf(known);
+  const at = mountOf(spec)?.at ?? "";
   if (elsewhere.length === 0 && twins.length === 0 && !lacksAgent) return seen;
   const searched = await step("search", spec.monitor.timeout, async (operation): Promise<Survey> => {
     const use =
-      (await useOfAny(elsewhere, mountOf(spec)?.at ?? "", operation)) ??
+      (await useOfAny(elsewhere, at, operation)) ??
       (lacksAgent ? await useOf(spec, operation) : null) ??
-      (await useByOtherId(spec, twins, operation));
+      (known ? await useByTwin(known, twins, at, operation) : null);
     if (use !== null) return { use };
     return seen.found && elsewhere.length > 0 && (await meansStranger(spec, seen.found, elsewhere, operation))
       ? { isUnrelated: true }
       : {};
   }).catch((error): Survey => ({ doubt: messageOf(error) }));
   return isStarted() ? seen : { ...seen, ...searched };
-}
-
-/** The devices that have the size of this disk and another id. It reads none. */
-function alikeWithOtherId({ medium }: DiskIdentity): Disk[] {
-  const sizeOf = (number: string): string => attribute(`/sys/dev/block/${number}/size`);
-  const [own] = medium.startsWith("wwid ") ? devicesWithin(extentOfMedium(medium)) : [];
-  if (own === undefined) return [];
-  const media = namesIn("/sys/dev/block").flatMap((number) =>
-    sizeOf(number) === sizeOf(own.number) ? mediumOf(extentOf(number)) : [],
-  );
-  return [...new Set(media)]
-    .filter((other) => other.startsWith("wwid ") && other !== medium)
-    .flatMap(
-      (other) =>
-        devicesWithin(extentOfMedium(other)).find(({ number }) => sizeOf(number) === sizeOf(own.number)) ??
-        [],
-    );
-}
-
-/**
- * A second gateway may show the disk with another id. A clone that is in use soon has a superblock of its own, so a
- * device that still reads like the disk counts as the disk (X10).
- */
-async function useByOtherId(
-  spec: ResourceSpec,
-  twins: readonly Disk[],
-  operation: Operation,
-): Promise<string | null> {
-  const read = (source: Source) => identityOf(source, operation.run, { isMounted: true }).catch(() => null);
-  for (const disk of twins) {
-    const extent = extentOf(disk.number);
-    // A snapshot that is only read stays like the disk.
-    const mounts = await mountsOver(extent, operation);
-    if (mounts.length > 0 && mounts.every(({ mount }) => mount.options.includes("ro"))) continue;
-    const users = mounts.length > 0 ? mounts : await usersOfBlocks(extent, { at: "", own: disk }, operation);
-    const other = users.length > 0 ? await read({ disk, image: null }) : null;
-    const own = other && (await read(await findSource(mountedNameOf(spec), operation.run)));
-    if (other?.mounts && other.fileSystem === own?.fileSystem && other.mounts === own.mounts)
-      return (
-        `its disk may be in use under another id, by ${nameUsers(users)}. ` +
-        "If that is a snapshot, which does not differ from it yet, mount it read-only"
-      );
-  }
-  return null;
 }
 
 /** The search misses a disk without an id that it cannot read, so no former disk of the name may be in use. */

@@ -1,0 +1,65 @@
+/** A second gateway may show a disk with another id, or with none. Such a device is its *twin* (X10). */
+import { type DiskIdentity, lacksMount } from "../../disknames.ts";
+import type { Operation } from "../resources/agent.ts";
+import type { Disk } from "./disks.ts";
+import { usersOfBlocks } from "./diskusers.ts";
+import { identityOf } from "./identity.ts";
+import { namesIn } from "./kernelfiles.ts";
+import { attribute, devicesWithin, extentOf, extentOfMedium, mediumOf, overlap } from "./media.ts";
+import { mountedDevicesWith } from "./signatures.ts";
+import { mountsOver, nameUsers } from "./users.ts";
+
+const sizeOf = (number: string): string => attribute(`/sys/dev/block/${number}/size`);
+
+const originalOf = ({ medium }: DiskIdentity): Disk | undefined => devicesWithin(extentOfMedium(medium))[0];
+
+/** One device for each other id that has the size of the disk. It reads none. */
+function alikeWithOtherId(known: DiskIdentity): Disk[] {
+  const own = originalOf(known);
+  const isAlike = (number: string): boolean => own !== undefined && sizeOf(number) === sizeOf(own.number);
+  const media = namesIn("/sys/dev/block").flatMap((number) =>
+    isAlike(number) ? mediumOf(extentOf(number)) : [],
+  );
+  return [...new Set(media)]
+    .filter((other) => other.startsWith("wwid ") && other !== known.medium)
+    .flatMap((other) => devicesWithin(extentOfMedium(other)).find(({ number }) => isAlike(number)) ?? []);
+}
+
+/** Those that are mounted count whatever their size, because a path may not have seen the disk grow. */
+export async function possibleTwinsOf(known: DiskIdentity): Promise<Disk[]> {
+  if (!known.medium.startsWith("wwid ")) return [];
+  // A logical volume has its id by every path, so one with another is a snapshot.
+  const mayBeIt = (number: string): boolean =>
+    !overlap(extentOf(number), extentOfMedium(known.medium)) && !extentOf(number)[0]!.startsWith("mapped ");
+  const alike = alikeWithOtherId(known);
+  const mounted = await mountedDevicesWith(known.fileSystem, mayBeIt);
+  return [...alike, ...mounted.filter(({ number }) => !alike.some((each) => each.number === number))];
+}
+
+/** A clone that is in use soon has a superblock of its own, so a device that still reads like the disk is the disk. */
+export async function useByTwin(
+  known: DiskIdentity,
+  twins: readonly Disk[],
+  at: string,
+  operation: Operation,
+): Promise<string | null> {
+  const read = (disk: Disk) =>
+    identityOf({ disk, image: null }, operation.run, { isMounted: true }).catch(() => null);
+  for (const twin of twins) {
+    const extent = extentOf(twin.number);
+    // A snapshot that is only read stays like the disk.
+    const mounts = await mountsOver(extent, operation);
+    if (mounts.length > 0 && !mounts.some(({ mount }) => mount.isWritable)) continue;
+    const users = mounts.length > 0 ? mounts : await usersOfBlocks(extent, { at, own: twin }, operation);
+    const other = users.length > 0 ? await read(twin) : null;
+    if (!other?.mounts || other.fileSystem !== known.fileSystem) continue;
+    const original = originalOf(known);
+    const own = original && (await read(original));
+    if (own ? own.mounts === other.mounts : !lacksMount({ ...other, medium: known.medium }, known))
+      return (
+        `its disk may be in use under another id, as ${twin.path}, by ${nameUsers(users)}. ` +
+        "If that is a snapshot, which does not differ from it yet, mount it read-only"
+      );
+  }
+  return null;
+}
