@@ -84,6 +84,13 @@ sub states_of {
     $_->{ActiveState} eq 'activating' && $_->{Id} =~ /\.service$/
       && ($_->{LoadState} ne 'loaded' || $_->{SubState} eq 'start' && $_->{Type} =~ /^(simple|idle|exec)$/);
   } @states;
+  # What the scout has found at work stays so while that start lasts.
+  my %command_of = map { /^\Q$manager\E (\S+) ?(\d*)$/ } map { @{$_ || []} } values %tasks_of;
+  for my $state (grep { $_->{ActiveState} eq 'activating' && exists $command_of{$_->{Id}} } @states) {
+    my $command = $command_of{$state->{Id}};
+    $state->{Type} = 'oneshot' if $command eq '' && $state->{Id} =~ /\.service$/;
+    $state->{ExecCondition} ||= 'removed' if $command && $command == $state->{ControlPID};
+  }
   # Root must not kill other processes on a user's word.
   my $stranger = stranger_of($manager);
   my $inside = qr{/user\@$stranger\.service/};

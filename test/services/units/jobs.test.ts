@@ -25,7 +25,9 @@ test("G13: so does a task whose unit is masked or rewritten meanwhile", async ()
   for (const [lines, change] of [
     [`Type=oneshot\nExecStart=${WORK}`, mask],
     [`Type=oneshot\nExecStart=${WORK}`, "sed -i s/oneshot/exec/ task.service"],
+    [`Type=oneshot\nExecStart=${WORK}`, "sleep 3; sed -i s/oneshot/notify/ task.service"],
     [`ExecStartPre=${WORK}\nExecStart=true`, mask],
+    [`ExecStartPre=${WORK}\nExecStart=true`, "sleep 3; sed -i /Pre=/d task.service"],
   ]) {
     await machine.write("/etc/systemd/system/task.service", `[Service]\n${lines}\n`);
     await machine.run(["systemctl", "daemon-reload"]);
