@@ -131,7 +131,7 @@ test("R8: the table answers for a package's agent, and not for a script around o
     [wrapper, `ipmitool_path: /usr/bin/ipmitool, ${NO_SESSION}`, ["a wrapper or copy of fence_ipmilan"]],
     [real, `ipmitool_path: ${shim}`, ["a wrapper or copy of fence_ipmilan"]],
     [real, "ipmitool_path: /bin/false", ["a wrapper or copy of fence_ipmilan"]],
-    ["/usr/sbin/fence_powerman", `powerman_path: ${shim}`, ["a wrapper or copy of fence_powerman"]],
+    ["/usr/sbin/fence_ironic", `openstack_path: ${shim}`, ["a wrapper or copy of fence_ironic"]],
   ] as const) {
     const written = `type: agent, agent: ${agent}, address: 127.0.0.1, options: {${tool}}`;
     const spec = specWith(written);

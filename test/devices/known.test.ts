@@ -9,7 +9,7 @@ import { parseYaml } from "../../configuration/yaml.ts";
 import type { RemoteDeviceSpec } from "../../consensus/ledger/devices.ts";
 import { KNOWN_AGENTS } from "../../fencing/devices/agent/known.ts";
 import { parseMetadata } from "../../fencing/devices/agent/metadata.ts";
-import { objectionsTo, plugOf, settingsOf } from "../../fencing/devices/agent/parameters.ts";
+import { objectionsTo, settingsOf } from "../../fencing/devices/agent/parameters.ts";
 import { withDeviceChecks } from "../../fencing/devices/check.ts";
 import { read } from "../configuration/complaints.ts";
 import { ROOT } from "../suite/files.ts";
@@ -188,13 +188,4 @@ test("proxmox asks the host that the document names", async () => {
     settingsOf(spec, agent).map(({ name }) => name),
     ["ip", "pve_node"],
   );
-});
-
-test("fence_powerman gets each node's outlet, although it describes itself as a BMC", async () => {
-  const metadata = await parseMetadata(
-    execFileSync("/usr/sbin/fence_powerman", ["-o", "metadata"], { encoding: "utf8" }),
-  );
-  const spec = { type: "agent", agent: "fence_powerman", address: "192.0.2.9" } as RemoteDeviceSpec;
-  assert.deepEqual(objectionsTo(spec, metadata, ["alpha", "beta"]), []);
-  assert.equal(plugOf(spec, metadata)?.name, "plug");
 });

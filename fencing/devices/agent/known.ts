@@ -46,7 +46,7 @@ const amended = (amendment: Amendment): Finding => ({ type: "conditional", amend
 
 const ROWS: readonly (readonly [agents: string, finding: Finding])[] = [
   ["aliyun azure_arm bladecenter docker drac5 hds_cb hpblade", { type: "true" }],
-  ["ibm_powervs ibm_vpc ilo ilo2 ilo_moonshot ironic ldom netio openstack powerman", { type: "true" }],
+  ["ibm_powervs ibm_vpc ilo ilo2 ilo_moonshot ironic ldom netio openstack", { type: "true" }],
   ["raritan rsa rsb xenapi", { type: "true" }],
   ["amt_ws hetzner_cloud shelly_gen2", { type: "true" }],
   ["idrac ilo3 ilo4 ilo5 imm ipmilan ipmilanplus", { type: "true", amendment: "ipmi" }],
@@ -95,6 +95,10 @@ const ROWS: readonly (readonly [agents: string, finding: Finding])[] = [
   ["lpar", refused('reads states such as "Error" as off')],
   ["nutanix_ahv", refused("reads a paused machine as off")],
   ["ovm", refused(SUSPENDED)],
+  [
+    "powerman",
+    refused("passes on the word of scripts that read a saved machine as off", "the device's own agent"),
+  ],
   [
     "raritan_px3",
     refused("reads a group that is partly on as off, and can give an outlet the state of the next"),
@@ -153,6 +157,7 @@ const DESCRIPTIONS: Readonly<Record<string, string>> = {
   lindypdu: "for Lindy over SNMP",
   lpar: "for IBM LPAR",
   mpath: "for multipath persistent reservation",
+  powerman: "for Powerman",
   pve: "for the Proxmox Virtual Environment",
   raritan_px3: "for Raritan Dominion PX2 and PX3",
   redfish: "for Redfish",

@@ -96,9 +96,8 @@ export function settingsOf(spec: RemoteDeviceSpec, { name: agent, parameters }: 
 export const isYes = (value: string): boolean => /^(?:1|yes|on|true)$/i.test(value);
 
 /** The parameter that names the outlet. Undefined if the agent switches one machine, whatever the outlet. */
-export function plugOf(spec: RemoteDeviceSpec, { name, parameters }: Metadata): Parameter | undefined {
-  // fence_powerman reads an outlet that it does not declare, so its library describes it as a BMC.
-  const isBmc = parameters.has("port_as_ip") && name !== "fence_powerman";
+export function plugOf(spec: RemoteDeviceSpec, { parameters }: Metadata): Parameter | undefined {
+  const isBmc = parameters.has("port_as_ip");
   if (isBmc && !isYes(spec.options?.port_as_ip ?? "")) return undefined;
   return parameters.get("plug") ?? parameters.get("port");
 }

@@ -1,4 +1,4 @@
-/** Some agents read the name of their guest from a file at each call, so their answers are about another one then (X1). */
+/** Some agents read the name of their guest from a file at each call, and may then answer for another (X1). */
 import type { Resource } from "../../port.ts";
 import type { RunProgram } from "./agent.ts";
 
