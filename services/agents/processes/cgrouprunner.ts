@@ -484,9 +484,9 @@ export class CgroupRunner implements ServiceRunner {
     hardGroups: readonly string[] = [],
   ): Promise<void> {
     this.#watches.hardGroups = hardGroups;
-    // This follows each reload of systemd. The member's stop asks again.
+    // This follows each reload of systemd. A member is watched from the end of its start, and its stop asks again.
     for (const { name } of units)
-      this.#queues.inTurn(name, () => this.#places.stopCommands.review(name)).catch(() => {});
+      if (this.#services.get(name)?.unwatch.length) this.#places.stopCommands.review(name).catch(() => {});
     return this.#reservations.set(units, this.#places.units(), reloadAfter);
   }
 
