@@ -13,6 +13,7 @@ import {
   succeed,
   works,
 } from "./agent.ts";
+import { removalAfterStop } from "./leftovers.ts";
 import { removeStalePidFiles } from "./stalepids.ts";
 
 const ocfRoot = (): string => process.env.OCF_ROOT ?? "/usr/lib/ocf";
@@ -36,14 +37,6 @@ const LASTING: Readonly<Record<number, "wrong-here" | "wrong-everywhere">> = {
 };
 /** Agents keep their state here. Pacemaker makes it, and otherwise only systemd does. */
 const STATE_FOLDER = "/run/resource-agents";
-/**
- * IPaddr2 finds no interface while the link is down, and its stop then does nothing. For LVS it keeps one on lo. It
- * takes the address, and the member's `nic` and `network_namespace`, which may be empty.
- */
-const DROP_ADDRESS = `ip \${2:+-n "$2"} -o address show \${1:+dev "\${1%%:*}"} to "$0" 2>/dev/null |
-while read -r _ name _ address _; do
-  [ "$name" = lo ] || ip \${2:+-n "$2"} address del "$address" dev "$name" || exit
-done`;
 const UNIMPLEMENTED = 3;
 const SECRET = /pass|secret|token|key$/i;
 
@@ -98,7 +91,7 @@ export const rejectsSetup = async (resource: Resource, operation: Operation): Pr
   isRejection(await callAgent(resource, operation.run, "validate-all", operation));
 
 export function ocfAgent(resource: Resource): ResourceAgent {
-  const { subject, parameters } = resource;
+  const { subject } = resource;
   const call = (run: RunProgram, action: string, operation: Operation) =>
     callAgent(resource, run, action, operation);
   async function ask(operation: Operation): Promise<Health> {
@@ -131,12 +124,8 @@ export function ocfAgent(resource: Resource): ResourceAgent {
     monitor: examine,
     async stop(operation) {
       await succeed(subject, call(operation.run, "stop", operation));
-      const { ip, nic = "", network_namespace: namespace = "" } = parameters;
-      if (/:IPaddr2?$/.test(subject) && ip)
-        await succeed(
-          "the removal of its address",
-          operation.run(["sh", "-c", DROP_ADDRESS, ip, nic, namespace]),
-        );
+      const removal = removalAfterStop(resource);
+      if (removal !== null) await succeed("the removal of what its stop has left", operation.run(removal));
     },
   };
 }

@@ -253,7 +253,7 @@ export function thawingIfSlow(deps: StepDeps, name: string, stopped: Promise<voi
 
 /** These answer a monitor with "stopped" unless they lack something. Others may answer 1 when all is well. */
 const SAYS_STOPPED = /:(VirtualDomain|exportfs|oraasm|oracle|oralsnr)$/;
-/** These lack only an interface or an address, with which Linux removes their routes. See ocf.ts for IPaddr2. */
+/** These lack only an interface or an address. Linux removes their work with that, or leftovers.ts does. */
 const ENDS_IN_KERNEL = /:(IPaddr2?|IPsrcaddr|Route)$/;
 
 /**

@@ -129,6 +129,19 @@ test("the stop of IPaddr2 leaves the same address on another link", { skip: lack
   assert.match(found("ip -o address show to 203.0.113.10"), /^\d+: vlan6 [^\n]*$/);
 });
 
+test("X1: an IPv6 route goes although its source has gone first", { skip: lacks("Route") }, async () => {
+  sh("ip link add six0 up type veth peer name six1; ip link set six1 up");
+  for (const host of [1, 100]) sh(`ip address add 2001:db8::${host}/64 dev six0 nodad`);
+  sh("ip route add 2001:db8:1::/64 dev six0 metric 100");
+  const spec = specOf(
+    'ocf: Route, params: {destination: "2001:db8:1::/64", device: six0, source: "2001:db8::100", family: ip6}',
+  );
+  await start(spec);
+  sh("ip address del 2001:db8::100/64 dev six0");
+  await runner.stop(spec.name, 0);
+  assert.match(found("ip -6 route show 2001:db8:1::/64"), /^[^\n]* metric 100 [^\n]*$/);
+});
+
 /** Stands in for virsh, with a file for the guest. */
 const VIRSH = `#!/bin/sh
 case "$*" in
