@@ -10,17 +10,17 @@ while read -r _ name _ address _; do
   [ "$name" = lo ] || ip \${2:+-n "$2"} address del "$address" dev "$name" || exit
 done`;
 
-/** An IPv6 route outlasts its source address, and Route then misses it. This takes the source and the route. */
-const DROP_ROUTE = `[ -n "$(ip -6 address show to "$0")" ] || [ -z "$(ip -6 route show "$@" 2>/dev/null)" ] ||
-ip -6 route del "$@"`;
+/** An IPv6 route outlasts its source address, and Route then misses it. */
+const DROP_ROUTE = `[ -z "$(ip -6 route show "$@" 2>/dev/null)" ] || ip -6 route del "$@"`;
 
-/** The command that removes it, or null. */
-export function removalAfterStop({ subject, parameters }: Resource): string[] | null {
+/** The command that removes it, or null. Unless the start has succeeded, such a route may be the machine's own. */
+export function removalAfterStop({ kind, subject, parameters }: Resource, wasUp: boolean): string[] | null {
+  if (kind !== "ocf") return null;
   const { ip, nic = "", network_namespace: namespace = "", destination, source } = parameters;
   if (/:IPaddr2?$/.test(subject) && ip) return ["sh", "-c", DROP_ADDRESS, ip, nic, namespace];
-  if (!subject.endsWith(":Route") || !destination || !source?.includes(":")) return null;
+  if (!wasUp || !subject.endsWith(":Route") || !destination || !source?.includes(":")) return null;
   const { device: dev, gateway: via, table, metric = "1024" } = parameters;
   // The metric and the protocol tell it from the machine's own route to there.
   const route = Object.entries({ to: destination, dev, via, table, metric, proto: "boot" });
-  return ["sh", "-c", DROP_ROUTE, source, ...route.flatMap(([word, value]) => (value ? [word, value] : []))];
+  return ["sh", "-c", DROP_ROUTE, "route", ...route.flatMap(([word, value]) => (value ? [word, value] : []))];
 }

@@ -13,7 +13,6 @@ import {
   succeed,
   works,
 } from "./agent.ts";
-import { removalAfterStop } from "./leftovers.ts";
 import { removeStalePidFiles } from "./stalepids.ts";
 
 const ocfRoot = (): string => process.env.OCF_ROOT ?? "/usr/lib/ocf";
@@ -122,10 +121,6 @@ export function ocfAgent(resource: Resource): ResourceAgent {
       throw new ResourceError(`${subject} ${started.summary}`, started.cause);
     },
     monitor: examine,
-    async stop(operation) {
-      await succeed(subject, call(operation.run, "stop", operation));
-      const removal = removalAfterStop(resource);
-      if (removal !== null) await succeed("the removal of what its stop has left", operation.run(removal));
-    },
+    stop: async (operation) => void (await succeed(subject, call(operation.run, "stop", operation))),
   };
 }

@@ -23,7 +23,7 @@ import type { MountPoints } from "../storage/mountpoints.ts";
 import { notedMount } from "../storage/ownmount.ts";
 import { thaw } from "../storage/preparations.ts";
 import { emptyMember, scopesOf, tagOf } from "../tags.ts";
-import { type Health, type Operation, works } from "./agent.ts";
+import { type Health, type Operation, succeed, works } from "./agent.ts";
 import {
   callsOfScript,
   type NoteDeps,
@@ -35,6 +35,7 @@ import {
 } from "./askednotes.ts";
 import { guestNameOf, requireSameGuest } from "./guestnames.ts";
 import { agentOf, givesOwnOrders, isPackagedStorage, mayWrapUnits, missingAgent } from "./kinds.ts";
+import { removalAfterStop } from "./leftovers.ts";
 import { lsbProgram } from "./lsb.ts";
 import { rejectsSetup } from "./ocf.ts";
 import { hasLeftovers, operate } from "./operations.ts";
@@ -294,6 +295,8 @@ export async function stopResource(deps: StepDeps, name: string, timeout: Millis
   const stop = async (operation: Operation): Promise<void> => {
     if (guest !== undefined) await requireSameGuest(spec, guest, operation.run);
     await agentOf(spec).stop(operation);
+    const removal = removalAfterStop(spec, phase === "up" || phase === "stopping");
+    if (removal !== null) await succeed("the removal of what its stop has left", operation.run(removal));
   };
   const failure = await operate(deps, request, stop).then(
     () => null,

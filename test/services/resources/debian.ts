@@ -137,7 +137,7 @@ test("X1: an IPv6 route goes although its source has gone first", { skip: lacks(
     'ocf: Route, params: {destination: "2001:db8:1::/64", device: six0, source: "2001:db8::100", family: ip6}',
   );
   await start(spec);
-  sh("ip address del 2001:db8::100/64 dev six0");
+  for (const verb of ["del", "add"]) sh(`ip address ${verb} 2001:db8::100/64 dev six0`);
   await runner.stop(spec.name, 0);
   assert.match(found("ip -6 route show 2001:db8:1::/64"), /^[^\n]* metric 100 [^\n]*$/);
 });
@@ -192,6 +192,8 @@ test("X1: nor has Xen, which then asks for another guest", { skip: lacks("Xen") 
   const spec = specOf(`ocf: Xen, params: {xmfile: ${WORK}/shop.cfg}`);
   await start(spec);
   sh("mv shop.cfg away.cfg");
+  await assert.rejects(runner.stop(spec.name, 0), /shop.cfg no longer names the guest shop/);
+  sh("sed '/name/s/$/ # web/' away.cfg >shop.cfg");
   await assert.rejects(runner.stop(spec.name, 0), /shop.cfg no longer names the guest shop/);
   assert.ok(existsSync(`${WORK}/guest`));
   sh("mv away.cfg shop.cfg");
