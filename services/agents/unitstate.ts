@@ -307,7 +307,10 @@ export const commandsIn = (output: string, prefix: string): string[][] =>
   );
 
 /** These end nothing that a successor could meet. */
-const TIDIES = /^\S+ path=(\S*\/)?(rm|rmdir|unlink|touch|echo|logger|sleep|true) /;
+const TIDY_PROGRAM = String.raw`(\S*/)?(rm|rmdir|unlink|touch|echo|logger|sleep|true)`;
+const TIDIES = new RegExp(String.raw`^\S+ path=${TIDY_PROGRAM} `);
+export const onlyTidies = ([program = ""]: readonly string[]): boolean =>
+  new RegExp(`^${TIDY_PROGRAM}$`).test(program);
 /** systemd could not set the process up, as for a missing user, or has not got that far. */
 const UNSPAWNED = / code=(\(null\) |exited ; status=2[0-4]\d\b)/;
 

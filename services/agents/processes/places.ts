@@ -176,7 +176,7 @@ export class ServicePlaces {
       if (
         broken.length > 0 ||
         processlessIn(this.endings.completed(name, unit, state)).some(isUnstopped) ||
-        (await this.stopCommands.wereSkipped(name).catch(() => true))
+        (await this.stopCommands.mayHaveLeftWork(name).catch(() => true))
       )
         found.unstopped.push(name);
     }

@@ -11,6 +11,7 @@ import { Sightings, sightingsIn } from "../resources/sightings.ts";
 import { bootId } from "../storage/kernelfiles.ts";
 import { attempt } from "../tags.ts";
 import { runs, type UnitState, unitStates } from "../unit.ts";
+import { onlyTidies } from "../unitstate.ts";
 
 interface Need {
   /** Of a unit without a process, all stop commands count. Of a server, only its ExecStopPost= do. */
@@ -25,23 +26,31 @@ interface Need {
 /** By unit. */
 type Needs = Readonly<Record<string, Need>>;
 
-const countIn = (state: UnitState, of: Need["of"]): number => new Set(state[of]?.map(String)).size;
-
-function needOf(state: UnitState, run: Runs[string] | undefined, hasHardProofs: boolean): Need | undefined {
-  const isProcessless = run?.isProcessless ?? state.remainsAfterExit;
-  const of = isProcessless ? "stops" : hasHardProofs && state.cleanup !== undefined ? "cleanups" : undefined;
-  const count = of === undefined ? 0 : countIn(state, of);
-  return of && count > 0 ? { of, count, startedAt: state.startedAt, phase: "whole" } : undefined;
+function countIn(state: UnitState, of: Need["of"]): number {
+  const commands = state[of] ?? [];
+  const ending = new Set(commands.filter((words) => !onlyTidies(words)).map(String));
+  // A unit without a process may have nothing else.
+  return ending.size + (of === "stops" && commands.length > 0 ? 1 : 0);
 }
 
-/** What a new state makes of a need. Undefined once the unit has ended with its commands. */
+function needOf(state: UnitState, run: Runs[string] | undefined, hasHardProofs: boolean): Need | undefined {
+  const of = (run?.isProcessless ?? state.remainsAfterExit) ? "stops" : "cleanups";
+  const count = of === "stops" || hasHardProofs ? countIn(state, of) : 0;
+  return count > 0 ? { of, count, startedAt: state.startedAt, phase: "whole" } : undefined;
+}
+
+/** What a new state makes of a need. Undefined once the unit has ended by its commands. */
 function judged(need: Need, state: UnitState): Need | undefined {
   const isWhole = countIn(state, need.of) >= need.count;
   const wasWhole = need.phase === "whole";
   if (need.phase === "skipped") return need;
-  if (!runs(state) && state.active !== "deactivating" && !state.busy)
-    return isWhole && wasWhole ? undefined : { ...need, phase: "skipped" };
-  if (!wasWhole && state.startedAt !== need.startedAt) return { ...need, phase: "skipped" };
+  if (!runs(state) && state.active !== "deactivating" && !state.busy) {
+    if (!isWhole || !wasWhole) return { ...need, phase: "skipped" };
+    return state.active === "failed" && (state.hasBrokenStop || state.cleanup === "undone")
+      ? need
+      : undefined;
+  }
+  if (!isWhole && !wasWhole && state.startedAt !== need.startedAt) return { ...need, phase: "skipped" };
   // Commands that come back in the middle of a stop may be too late.
   const phase = isWhole && (wasWhole || runs(state)) ? "whole" : "lacking";
   return { ...need, startedAt: state.startedAt, phase };
@@ -82,14 +91,19 @@ export class StopCommands {
     if (Object.values(this.#needsOf(name)).some(({ phase }) => phase === "lacking")) await this.review(name);
   }
 
-  /** Those that have not ended. After the member's stop, these are the parts that have lost their PartOf=. */
+  /** Those that run, or whose stop has failed. The member's stop misses a part that has lost its PartOf=. */
   async unended(name: string): Promise<string[]> {
     await this.review(name);
     return Object.keys(this.#needsOf(name));
   }
 
-  /** Of a member that is down. It lasts until an operator's `forget`. */
-  async wereSkipped(name: string): Promise<boolean> {
+  /** Of a member that is down. */
+  async mayHaveLeftWork(name: string): Promise<boolean> {
+    return (await this.#wereSkipped(name)) || Object.keys(this.#needsOf(name)).length > 0;
+  }
+
+  /** That lasts until an operator's `forget`. */
+  async #wereSkipped(name: string): Promise<boolean> {
     await this.review(name);
     const ended = Object.entries(this.#needsOf(name)).map(([unit, need]): [string, Need] => [
       unit,
@@ -101,7 +115,7 @@ export class StopCommands {
 
   /** Throws LeaseholdError "service". */
   async verify(name: string, unit: string): Promise<void> {
-    if (await this.wereSkipped(name))
+    if (await this.#wereSkipped(name))
       throw new LeaseholdError(
         "service",
         `${unit} or a part of it was masked, removed or rewritten, and has lost its stop command. What it has set ` +
@@ -115,6 +129,11 @@ export class StopCommands {
       const need = state === undefined ? before : judged(before, state);
       if (need?.phase === "lacking" && before.phase === "whole")
         this.#warn(name, `${unit} has lost a stop command; put that back before it stops, or its stop fails`);
+      if (need?.phase === "skipped")
+        this.#warn(
+          name,
+          `${unit} has ended without a stop command; clean up, and run: leasehold forget ${name}`,
+        );
       return need === undefined ? [] : [[unit, need] as const];
     });
     return Object.fromEntries(entries);

@@ -17,7 +17,7 @@ import { endOtherGuards, type ServiceGuard } from "../guard.ts";
 import { leaveInactive, verifyStops } from "../processless.ts";
 import type { Reservations } from "../reserved.ts";
 import { attempt, emptyMember, tagOf } from "../tags.ts";
-import { stopUnit, type UnitState, unitState } from "../unit.ts";
+import { stateWithin, stopUnit, type UnitState, unitState } from "../unit.ts";
 import { ownNameOf, type UnitCgroup } from "../unitcgroups.ts";
 import type { Endings } from "./endings.ts";
 import { type ServicePlaces, unitsIn } from "./places.ts";
@@ -237,6 +237,7 @@ export class ServiceStops {
       }
       await empty();
       await verifyStops([...processless, ...(await this.#endings.brokenStops(name, KILL_MS))], KILL_MS);
+      await verifyStops(await this.#formerParts(name, place.unit), KILL_MS);
       await this.#places.stopCommands.verify(name, place.unit);
       if (this.#reservations.hasHardProofs(place.unit)) await leaveInactive(place.unit, KILL_MS);
     }
@@ -269,6 +270,13 @@ export class ServiceStops {
     this.#escapes.remove(name);
     await endOtherGuards(cgroups[0], this.#places.guards, null, this.guardsOfOthers(name));
     this.#places.forget(name, place);
+  }
+
+  /** Those that need their stop, and have not ended well. */
+  async #formerParts(name: string, unit: string): Promise<string[]> {
+    const left = (await this.#places.stopCommands.unended(name)).filter((each) => each !== unit);
+    const parts = left.length === 0 ? null : (await stateWithin(unit, KILL_MS)).parts;
+    return left.filter((each) => !parts?.has(each));
   }
 
   #endNotedOrders(name: string, { unit, cgroup }: UnitCgroup): Promise<void> {

@@ -267,6 +267,8 @@ for (const [what, text, change, unit = "lost.service"] of [
   ["a removed one that forks", EXPORT.replace("oneshot", "forking"), "rm lost.service"],
   ["a rewritten one", EXPORT, "sed -i /ExecStop/d lost.service"],
   ["a masked server", CLEANING, MASK],
+  ["one whose cleanup may fail", CLEANING.replace("Post=", "Post=-"), MASK],
+  ["one whose cleanup has become an rm", CLEANING, "sed -i 's,Post=.*,Post=/bin/rm -f /run/x,' lost.service"],
   ["a masked part", PART, MASK, "top.service"],
   ["a server that keeps its ExecStop=", `${CLEANING}ExecStop=/bin/true\n`, "sed -i /StopPost/d lost.service"],
   [
@@ -305,15 +307,17 @@ test("G8: so has that of a unit which is masked during its start", async (t) => 
 
 test("G8: a unit may be masked while it runs, but not while it stops", async (t) => {
   const driver = await reserveLost(t, EXPORT);
-  async function whileMasked(line: string): Promise<unknown> {
+  async function whileMasked(line: string, afterwards = "true"): Promise<unknown> {
     await driver.ask("start", { unit: "lost.service" });
     driver.troubles.length = 0;
     await inUnits(`mv lost.service /run; ${MASK}`);
     await until("the warning", () => driver.troubles.some((text) => text.includes("put that back")));
     await inUnits(`${line}; mv /run/lost.service .`);
+    await machine.run(["sh", "-c", afterwards]);
     return (await driver.ask("stop")).value;
   }
   assert.equal(await whileMasked("true"), null);
+  assert.equal(await whileMasked("true", "systemctl restart lost"), null);
   assert.match(String(await whileMasked("systemctl stop lost")), /has lost its stop command/);
   await forgetLoss();
   assert.equal((await driver.ask("stop")).ok, true);
@@ -321,6 +325,7 @@ test("G8: a unit may be masked while it runs, but not while it stops", async (t)
 
 for (const [what, text, change] of [
   ["a command that is replaced", CLEANING, "sed -i s/closed/shut/ lost.service"],
+  ["the loss of one that only logs", `${CLEANING}ExecStopPost=/bin/echo\n`, "sed -i /echo/d lost.service"],
   ["a typing error beside its commands", CLEANING, "echo ExecStart=/bin/true >>lost.service"],
 ] as const)
   test(`G8: a unit stops well after ${what}`, async (t) => {
@@ -336,6 +341,19 @@ test("G8: a part that has lost its PartOf= is stopped all the same", async (t) =
   await inUnits("sed -i /PartOf/d lost.service");
   assert.equal((await driver.ask("stop")).value, null);
   assert.equal((await machine.tryRun(["systemctl", "is-active", "lost"])).stdout, "inactive\n");
+});
+
+test("G8: and a failure of that stop counts, also for the next daemon", async (t) => {
+  const driver = await reserveLost(t, PART.replace(/ExecStop=.*/, "ExecStop=/bin/false"), "top.service");
+  await driver.ask("start", { unit: "top.service" });
+  await inUnits("sed -i /PartOf/d lost.service");
+  assert.match(String((await driver.ask("stop")).value), /stop command of lost.service has failed/);
+  await machine.run(["pkill", "-KILL", "-f", "unitdriver"]);
+  const next = newDriver();
+  assert.deepEqual((await next.ask("running")).value, ["group.unit"]);
+  assert.equal((await next.ask("stop")).ok, false);
+  await machine.run(["systemctl", "reset-failed"]);
+  assert.equal((await next.ask("stop")).value, null);
 });
 
 test("G8: a part that has stopped in order may be removed", async (t) => {
