@@ -62,6 +62,12 @@ export function stopCommandFault(group: GroupSpec, unit: string, state: UnitStat
         `${otherwise}give it an ExecStopPost=: systemctl edit ${name}`
       );
   }
+  for (const [name, own] of [[unit, state] as const, ...state.parts])
+    if (group.proofs === "hard" && own.hidesFailureBy && (own.endsBy ?? own.cleanup) && !own.isOnDemand)
+      return (
+        `with ${own.hidesFailureBy}, systemd hides a failed stop command of ${name}; take that setting out, ` +
+        "or write ExecStopPost=-COMMAND if its failure does not matter"
+      );
   const script = initScriptOf(state);
   // The unmount of a disk shows what such a stop has left.
   if (script !== undefined && group.proofs === "hard" && !group.members.some(impliesHardProofs))

@@ -205,6 +205,9 @@ export async function stopUnit(
   const bound = isFinal ? [...triggers, ...((own.active === "failed" && own.onlyStops) || [])] : [];
   const slices = own.connections?.map(({ slice }) => slice) ?? [];
   if ([own, ...parts.values()].every(isOver) && bound.length + slices.length === 0) return;
+  // systemd refuses to stop such a unit, and hangs on an ExecStopPost= that it begins there after a kill.
+  const frozen = [[unit, own] as const, ...parts].flatMap(([name, { isFrozen }]) => (isFrozen ? name : []));
+  if (frozen.length > 0) await systemctl(["thaw", "--", ...frozen]).catch(() => {});
   // systemctl waits for the others only if they are named.
   const all = [unit, ...parts.keys(), ...bound, ...slices];
   const overdueAt = monotonicNow() + timeout;

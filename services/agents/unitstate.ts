@@ -28,6 +28,10 @@ export interface UnitState {
   readonly hasBrokenStop?: boolean;
   /** How its last run has left the ExecStopPost= commands whose failure matters. Undefined if it has none. */
   readonly cleanup?: "done" | "undone" | undefined;
+  /** The setting by which systemd forgets that such a command has failed. */
+  readonly hidesFailureBy?: string | undefined;
+  /** By `systemctl freeze`. */
+  readonly isFrozen?: boolean;
   /** It is a job with such commands. Its next run, or a reload of systemd, erases their result. */
   readonly hasUnjudgedCleanup?: boolean;
   /** The words of all its start and stop commands. */
@@ -157,6 +161,7 @@ export const PROPERTIES = [
   "PIDFile",
   "WorkingDirectory",
   ...["User", "PAMName", "CPUSchedulingPolicy"],
+  ...["SuccessExitStatus", "CollectMode", "FreezerState"],
   ...["ExecStartPre", "ExecStart", "ExecStartPost", "ExecStop", "ExecStopPost"],
   ...["Wants", "Requires", "BindsTo", "Upholds", "OnSuccess", "ConsistsOf", "BoundBy", "PropagatesStopTo"],
 ];
@@ -306,17 +311,16 @@ export const commandsIn = (output: string, prefix: string): string[][] =>
     name!.startsWith(prefix) ? [line!.split(" ")] : [],
   );
 
-/** These end nothing that a successor could meet. */
-const TIDY_PROGRAM = String.raw`(\S*/)?(rm|rmdir|unlink|touch|echo|logger|sleep|true)`;
-const TIDIES = new RegExp(String.raw`^\S+ path=${TIDY_PROGRAM} `);
-export const onlyTidies = ([program = ""]: readonly string[]): boolean =>
-  new RegExp(`^${TIDY_PROGRAM}$`).test(program);
+/** These end nothing that a successor could meet, unless they act on the kernel, as on an export in configfs. */
+const TIDY_COMMAND = /^(\S*\/)?(rm|rmdir|unlink|touch|echo|logger|sleep|true)(?!.* \/(sys|proc)\/)( |$)/;
+export const onlyTidies = (words: readonly string[]): boolean => TIDY_COMMAND.test(words.join(" "));
+const tidies = (line: string): boolean => commandsIn(line, "Exec").some(onlyTidies);
 /** systemd could not set the process up, as for a missing user, or has not got that far. */
 const UNSPAWNED = / code=(\(null\) |exited ; status=2[0-4]\d\b)/;
 
 function cleanupOf(output: string): UnitState["cleanup"] {
   const commands =
-    output.match(/^ExecStopPost=.* ignore_errors=no .*/gm)?.filter((line) => !TIDIES.test(line)) ?? [];
+    output.match(/^ExecStopPost=.* ignore_errors=no .*/gm)?.filter((line) => !tidies(line)) ?? [];
   if (commands.length === 0) return undefined;
   const starts = output.match(/^ExecStart\w*=.*/gm) ?? [];
   const wasUp =
@@ -328,6 +332,15 @@ function cleanupOf(output: string): UnitState["cleanup"] {
     starts.some((line) => / code=exited /.test(line));
   if (isRefused && starts.every((line) => UNSPAWNED.test(line))) return "done";
   return commands.every((line) => / code=exited ; status=0\b/.test(line)) ? "done" : "undone";
+}
+
+/** systemd applies SuccessExitStatus= to each command. A status above 128 stands for a signal. */
+function hidingSettingOf(output: string): string | undefined {
+  if (property("CollectMode", output) === "inactive-or-failed") return "CollectMode=inactive-or-failed";
+  const status = listProperty(output, "SuccessExitStatus").find(
+    (each) => Number(each) > 0 && Number(each) < 128,
+  );
+  return status && `SuccessExitStatus=${status}`;
 }
 
 /** Debian's apache2 and haproxy name none, and dnsmasq takes a usual place when it is started by hand. */
@@ -367,6 +380,8 @@ export function stateOf(
         : undefined,
     hasBrokenStop: BROKEN_STOP.test(output),
     cleanup: cleanupOf(output),
+    hidesFailureBy: hidingSettingOf(output),
+    isFrozen: /^(frozen|freezing)$/.test(value("FreezerState")),
     starts: commandsIn(output, "ExecStart"),
     stops: commandsIn(output, "ExecStop"),
     cleanups: commandsIn(output, "ExecStopPost"),

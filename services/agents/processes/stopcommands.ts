@@ -9,6 +9,7 @@ import { filesOf } from "../files.ts";
 import type { Runs } from "../processless.ts";
 import { Sightings, sightingsIn } from "../resources/sightings.ts";
 import { bootId } from "../storage/kernelfiles.ts";
+import { lastReload } from "../systemctl.ts";
 import { attempt } from "../tags.ts";
 import { runs, type UnitState, unitStates } from "../unit.ts";
 import { onlyTidies } from "../unitstate.ts";
@@ -19,12 +20,17 @@ interface Need {
   /** A command that takes the place of another is believed, as after an upgrade. */
   readonly count: number;
   readonly startedAt: number;
+  /** The reload of systemd after which it was seen with them all. */
+  readonly reload?: number | undefined;
   /** `lacking`: it runs without some. `skipped`: it has ended so. */
   readonly phase: "whole" | "lacking" | "skipped";
 }
 
 /** By unit. */
 type Needs = Readonly<Record<string, Need>>;
+
+/** An answer of systemd may be older than a reload that is younger than this. */
+const ANSWER_MS = 2000;
 
 function countIn(state: UnitState, of: Need["of"]): number {
   const commands = state[of] ?? [];
@@ -40,12 +46,13 @@ function needOf(state: UnitState, run: Runs[string] | undefined, hasHardProofs: 
 }
 
 /** What a new state makes of a need. Undefined once the unit has ended by its commands. */
-function judged(need: Need, state: UnitState): Need | undefined {
+function judged(need: Need, state: UnitState, reload: number): Need | undefined {
   const isWhole = countIn(state, need.of) >= need.count;
   const wasWhole = need.phase === "whole";
   if (need.phase === "skipped") return need;
   if (!runs(state) && state.active !== "deactivating" && !state.busy) {
-    if (!isWhole || !wasWhole) return { ...need, phase: "skipped" };
+    // systemd reads the files of a unit that has ended anew, but those of one that runs only at a reload.
+    if (!(isWhole || reload === need.reload) || !wasWhole) return { ...need, phase: "skipped" };
     return state.active === "failed" && (state.hasBrokenStop || state.cleanup === "undone")
       ? need
       : undefined;
@@ -54,6 +61,11 @@ function judged(need: Need, state: UnitState): Need | undefined {
   // Commands that come back in the middle of a stop may be too late.
   const phase = isWhole && (wasWhole || runs(state)) ? "whole" : "lacking";
   return { ...need, startedAt: state.startedAt, phase };
+}
+
+function withReload(need: Need): Need {
+  const reload = lastReload();
+  return Math.abs(Date.now() - reload) > ANSWER_MS ? { ...need, reload } : need;
 }
 
 export class StopCommands {
@@ -75,7 +87,7 @@ export class StopCommands {
       if ((needs[each]?.phase ?? "whole") !== "whole" || (record !== null && !runs(own))) continue;
       const need = needOf(own, record?.[each], hasHardProofs);
       if (need === undefined) delete needs[each];
-      else needs[each] = need;
+      else needs[each] = withReload(need);
     }
     this.#keep(name, needs);
   }
@@ -126,7 +138,7 @@ export class StopCommands {
   #judged(name: string, states: ReadonlyMap<string, UnitState>): Needs {
     const entries = Object.entries(this.#needsOf(name)).flatMap(([unit, before]) => {
       const state = states.get(unit);
-      const need = state === undefined ? before : judged(before, state);
+      const need = state === undefined ? before : judged(before, state, lastReload());
       if (need?.phase === "lacking" && before.phase === "whole")
         this.#warn(name, `${unit} has lost a stop command; put that back before it stops, or its stop fails`);
       if (need?.phase === "skipped")

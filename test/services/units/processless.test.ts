@@ -335,6 +335,16 @@ for (const [what, text, change] of [
     assert.equal((await driver.ask("stop")).value, null);
   });
 
+test("G8: so it does after an edit that systemd has not read", async (t) => {
+  const driver = await reserveLost(t, CLEANING);
+  // A reload just before the start would count as one after it.
+  await machine.run(["sh", "-c", "rm -f /run/closed; sleep 3"]);
+  await driver.ask("start", { unit: "lost.service" });
+  await machine.run(["sed", "-i", "/StopPost/d", "/etc/systemd/system/lost.service"]);
+  assert.equal((await driver.ask("stop")).value, null);
+  assert.ok(await has("/run/closed"));
+});
+
 test("G8: a part that has lost its PartOf= is stopped all the same", async (t) => {
   const driver = await reserveLost(t, PART, "top.service");
   await driver.ask("start", { unit: "top.service" });
