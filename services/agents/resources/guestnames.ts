@@ -1,6 +1,8 @@
 /** Some agents read the name of their guest from a file at each call, and may then answer for another (X1). */
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import type { Resource } from "../../port.ts";
-import type { RunProgram } from "./agent.ts";
+import type { Operation, RunProgram } from "./agent.ts";
 
 const ofLibvirt = (text: string): string =>
   [...text.matchAll(/<name>(.*)<\/name>\s*$/gm)].map(([, name]) => name).join("\n");
@@ -31,11 +33,17 @@ export async function guestNameOf(resource: Resource, run: RunProgram): Promise<
   return place?.read((await run(["sh", "-c", 'exec grep -s name -- "$0"', place.file])).output);
 }
 
-/** Throws unless the agent would stop the guest that it has started. */
-export async function requireSameGuest(resource: Resource, guest: string, run: RunProgram): Promise<void> {
-  if ((await guestNameOf(resource, run)) !== guest)
-    throw new Error(
-      `for the agent, ${placeOfName(resource)?.file} no longer names the guest ${guest || "that it has started"}. ` +
-        "Put the file back as it was, and the stop goes on",
-    );
+/** The resource with parameters that mean the guest of its start, if its file names another now. Otherwise null. */
+export async function withFormerGuest(
+  resource: Resource,
+  guest: string,
+  { name, runtimeDirectory, run }: Operation,
+): Promise<Resource | null> {
+  if ((await guestNameOf(resource, run)) === guest) return null;
+  const { subject, parameters } = resource;
+  if (subject.endsWith(":Xen")) return { ...resource, parameters: { ...parameters, name: guest || name } };
+  if (guest === "") return null;
+  const config = join(runtimeDirectory, `${name}.guest.xml`);
+  writeFileSync(config, `<domain>\n<name>${guest}</name>\n</domain>\n`, { mode: 0o600 });
+  return { ...resource, parameters: { ...parameters, config } };
 }

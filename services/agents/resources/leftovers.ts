@@ -3,9 +3,10 @@ import type { Resource } from "../../port.ts";
 
 /**
  * IPaddr2 finds no interface while the link is down. For LVS it keeps the address on lo. This takes the address, and
- * the member's `nic` and `network_namespace`, which may be empty.
+ * the member's `nic` and `network_namespace`, which may be empty. A `nic` that is missing may have been renamed.
  */
-const DROP_ADDRESS = `ip \${2:+-n "$2"} -o address show \${1:+dev "\${1%%:*}"} to "$0" 2>/dev/null |
+const DROP_ADDRESS = `{ ip \${2:+-n "$2"} -o address show \${1:+dev "\${1%%:*}"} to "$0" ||
+  ip \${2:+-n "$2"} -o address show scope global to "$0"; } 2>/dev/null |
 while read -r _ name _ address _; do
   [ "$name" = lo ] || ip \${2:+-n "$2"} address del "$address" dev "$name" || exit
 done`;

@@ -10,6 +10,8 @@ export interface ResourceRecord {
   readonly marks: Readonly<Record<string, string>>;
   /** `refused`: its agent has answered the start with a fault that lasts. */
   readonly phase: "starting" | "refused" | "up" | "stopping";
+  /** A program of its start has ended by itself, with an error. It may have lacked something from the outset. */
+  readonly isDeclined?: true;
   /** Why a monitor has failed since the start. What works afterwards may have been started by hand, unguarded. */
   readonly failure?: string;
   /** Why it has hard proofs and is refused all the same: it has ordered a unit without the operator's word (G14). */

@@ -33,7 +33,7 @@ import {
   unitsOnlyOf,
   watchLaterRequests,
 } from "./askednotes.ts";
-import { guestNameOf, requireSameGuest } from "./guestnames.ts";
+import { guestNameOf, withFormerGuest } from "./guestnames.ts";
 import { agentOf, givesOwnOrders, isPackagedStorage, mayWrapUnits, missingAgent } from "./kinds.ts";
 import { removalAfterStop } from "./leftovers.ts";
 import { lsbProgram } from "./lsb.ts";
@@ -122,7 +122,9 @@ export async function startResource(
           deps.unstopped.add(spec);
           // As late as possible, because a job may be waiting for the disk.
           await deps.freeDisks(groupOf(name));
-          return operation.launch(...program);
+          const ran = await operation.launch(...program);
+          if (ran.status) deps.records.put({ ...deps.records.get(name)!, isDeclined: true });
+          return ran;
         },
       });
     });
@@ -282,20 +284,27 @@ export async function stopResource(deps: StepDeps, name: string, timeout: Millis
   const record = deps.records.get(name);
   if (record === undefined) return;
   const { spec, marks, phase, guest } = record;
+  const wasUp = phase === "up" || phase === "stopping";
   const killProcesses = () => emptyMember(deps.runtimeDirectory, name, join(deps.home, name), KILL_MS);
   if (phase === "up") deps.records.put({ ...record, phase: "stopping" });
   // A start that still runs, also one of an earlier daemon, could undo the stop.
   else if (phase !== "stopping") await killProcesses();
   const request = { name, action: "stop", timeout: timeout || spec.stopTimeout, marks } as const;
   // Its stop may start units of its own, and must run even if systemd gives no answer.
-  const resumed = resumeNotes(deps, name, phase === "up" || phase === "stopping", AbortSignal.abort());
+  const resumed = resumeNotes(deps, name, wasUp, AbortSignal.abort());
   await resumed.catch(() => {});
   // A monitor that writes to a frozen file system would keep the stop from beginning.
   if (hasLeftovers(deps, name)) await thawMount(deps, record);
   const stop = async (operation: Operation): Promise<void> => {
-    if (guest !== undefined) await requireSameGuest(spec, guest, operation.run);
+    const former = guest === undefined ? null : await withFormerGuest(spec, guest, operation);
+    if (former !== null) {
+      await agentOf(former).stop(operation);
+      const { state, why } = await agentOf(former).monitor(operation);
+      if (state !== "stopped")
+        throw new Error(`the guest of its start is still there after its stop: ${why}`);
+    }
     await agentOf(spec).stop(operation);
-    const removal = removalAfterStop(spec, phase === "up" || phase === "stopping");
+    const removal = removalAfterStop(spec, wasUp);
     if (removal !== null) await succeed("the removal of what its stop has left", operation.run(removal));
   };
   const failure = await operate(deps, request, stop).then(
@@ -313,7 +322,8 @@ export async function stopResource(deps: StepDeps, name: string, timeout: Millis
   if (health.state !== "stopped" && !cannotSay)
     throw new Error(`it is still there after its stop: ${health.why}`);
   if (spec.onlyProcesses) await killProcesses();
-  else if (phase === "up" || phase === "stopping") await requireAbleToStop(deps, record, health);
+  else if (wasUp || (phase === "starting" && !record.isDeclined))
+    await requireAbleToStop(deps, record, health);
   await resumed;
   await requestsNoted(name);
   const asked = unitsOnlyOf(deps.records, name);

@@ -1,7 +1,7 @@
 /** The agents of the package resource-agents. With OCF_TESTER=1, its tester judges the same parameters first. */
 import assert from "node:assert/strict";
 import { execSync, spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { isPopulated } from "../../../services/agents/cgroup.ts";
 import { ocfProgram } from "../../../services/agents/resources/ocf.ts";
@@ -129,6 +129,15 @@ test("the stop of IPaddr2 leaves the same address on another link", { skip: lack
   assert.match(found("ip -o address show to 203.0.113.10"), /^\d+: vlan6 [^\n]*$/);
 });
 
+test("X1: and finds its own on a link that was renamed", { skip: lacks("IPaddr2") }, async () => {
+  sh("ip link add old0 up type veth peer name old1; ip link set old1 up");
+  const spec = specOf("ocf: IPaddr2, params: {ip: 198.18.0.10, cidr_netmask: 24, nic: old0, arp_count: 1}");
+  await start(spec);
+  sh("ip link set old0 down; ip link set old0 name new0 up");
+  await runner.stop(spec.name, 0);
+  assert.equal(found("ip address show to 198.18.0.10"), "");
+});
+
 test("X1: an IPv6 route goes although its source has gone first", { skip: lacks("Route") }, async () => {
   sh("ip link add six0 up type veth peer name six1; ip link set six1 up");
   for (const host of [1, 100]) sh(`ip address add 2001:db8::${host}/64 dev six0 nodad`);
@@ -142,15 +151,17 @@ test("X1: an IPv6 route goes although its source has gone first", { skip: lacks(
   assert.match(found("ip -6 route show 2001:db8:1::/64"), /^[^\n]* metric 100 [^\n]*$/);
 });
 
-/** Stands in for virsh, with a file for the guest. */
+/** Stands in for virsh, with a file for each guest. */
 const VIRSH = `#!/bin/sh
-case "$*" in
-  *domstate*) [ -e ${WORK}/guest ] && echo running || echo "shut off" ;;
-  *create*) : >${WORK}/guest ;;
-  *shutdown* | *destroy*) rm -f ${WORK}/guest ;;
+while [ "\${1#-}" != "$1" ]; do shift; done
+case $1 in
+  domstate) [ -e ${WORK}/guest-$2 ] && echo running || echo "shut off" ;;
+  create) : >${WORK}/guest-$(sed -n 's,<name>\\(.*\\)</name>,\\1,p' $2) ;;
+  shutdown | destroy) rm -f ${WORK}/guest-$2 ;;
 esac`;
+const guests = () => readdirSync(WORK).flatMap((file) => /^guest-(.*)/.exec(file)?.[1] ?? []);
 
-test("X1: VirtualDomain has not stopped while its file is missing, or names another guest", {
+test("X1: VirtualDomain has not stopped while it lacks a file, and also stops a guest that was renamed", {
   skip: lacks("VirtualDomain") || (!existsSync("/usr/bin/virsh") && "needs virsh"),
 }, async (t) => {
   writeFileSync("/run/virsh", VIRSH, { mode: 0o755 });
@@ -162,16 +173,17 @@ test("X1: VirtualDomain has not stopped while its file is missing, or names anot
     `ocf: VirtualDomain, params: {config: ${WORK}/shop.xml, hypervisor: "test:///default"}`,
   );
   await start(spec);
-  sh("mv shop.xml away.xml");
-  await assert.rejects(runner.stop(spec.name, 0), /shop.xml no longer names the guest shop/);
-  sh("sed s/shop/till/ away.xml >shop.xml");
-  await assert.rejects(runner.stop(spec.name, 0), /shop.xml no longer names the guest shop/);
-  sh("mv away.xml shop.xml; chmod -x /run/virsh");
+  sh("chmod -x /run/virsh");
   await assert.rejects(runner.stop(spec.name, 0), /its stop may have done nothing/);
-  assert.ok(existsSync(`${WORK}/guest`));
-  sh("chmod +x /run/virsh");
+  assert.deepEqual(guests(), ["shop"]);
+  sh("chmod +x /run/virsh; mv shop.xml away.xml");
+  await assert.rejects(runner.stop(spec.name, 0), /its stop may have done nothing/);
+  sh("mv away.xml shop.xml");
   await runner.stop(spec.name, 0);
-  assert.ok(!existsSync(`${WORK}/guest`));
+  await start(spec);
+  sh("sed -i s/shop/till/ shop.xml; : >guest-till");
+  await runner.stop(spec.name, 0);
+  assert.deepEqual(guests(), []);
 });
 
 const XL = `#!/bin/sh
@@ -182,21 +194,21 @@ case "$1 $2" in
   "shutdown shop" | "destroy shop") rm -f ${WORK}/guest ;;
 esac`;
 
-test("X1: nor has Xen, which then asks for another guest", { skip: lacks("Xen") }, async (t) => {
+test("X1: Xen stops the guest of its start, whatever its file says now", {
+  skip: lacks("Xen"),
+}, async (t) => {
   mkdirSync(`${WORK}/bin`);
   writeFileSync(`${WORK}/bin/xl`, XL, { mode: 0o755 });
-  writeFileSync(`${WORK}/shop.cfg`, 'memory = 512\nname = "shop"\n');
   const { PATH } = process.env;
   process.env.PATH = `${WORK}/bin:${PATH}`;
   t.after(() => Object.assign(process.env, { PATH }));
   const spec = specOf(`ocf: Xen, params: {xmfile: ${WORK}/shop.cfg}`);
-  await start(spec);
-  sh("mv shop.cfg away.cfg");
-  await assert.rejects(runner.stop(spec.name, 0), /shop.cfg no longer names the guest shop/);
-  sh("sed '/name/s/$/ # web/' away.cfg >shop.cfg");
-  await assert.rejects(runner.stop(spec.name, 0), /shop.cfg no longer names the guest shop/);
-  assert.ok(existsSync(`${WORK}/guest`));
-  sh("mv away.cfg shop.cfg");
-  await runner.stop(spec.name, 0);
-  assert.ok(!existsSync(`${WORK}/guest`));
+  for (const change of ["mv shop.cfg away.cfg", "sed -i '/name/s/$/ # web/' shop.cfg"]) {
+    writeFileSync(`${WORK}/shop.cfg`, 'memory = 512\nname = "shop"\n');
+    await start(spec);
+    assert.ok(existsSync(`${WORK}/guest`));
+    sh(change);
+    await runner.stop(spec.name, 0);
+    assert.ok(!existsSync(`${WORK}/guest`), change);
+  }
 });

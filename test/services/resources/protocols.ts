@@ -199,6 +199,20 @@ test("X1: nor is the resource of an agent that has lost its configuration, thoug
   assert.ok(!existsSync(`${WORK}/it/there`));
 });
 
+test("X1: that holds after a start that was cut short, and not after one that has failed", async () => {
+  const spec = { ...thing(), reliesOnGuard: false, startTimeout: 2000 };
+  const lacking = '[ "$OCF_RESKEY_CRM_meta_interval" = 0 ] && exit 7; exit 5';
+  on("monitor", lacking);
+  on("start", "exit 1");
+  await assert.rejects(start(spec));
+  await runner.stop(spec.name, 0);
+  on("start", "sleep 30");
+  await assert.rejects(start(spec), /did not end within/);
+  await assert.rejects(runner.stop(spec.name, 0), /its stop may have done nothing/);
+  for (const action of ["monitor", "start"]) on(action, "");
+  await runner.stop(spec.name, 0);
+});
+
 test("X3: a probe that hangs or fails does not end the finding of an active resource", async () => {
   const spec = specOf(`lsb: ${script}, args: [${WORK}/it], monitor: {timeout: 1s}`);
   for (const status of ["sleep 30", "exit 4"]) {
