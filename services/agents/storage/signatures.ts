@@ -6,7 +6,7 @@ import type { Millis } from "../../../consensus/core/types.ts";
 import { DIRECT_READ } from "./directread.ts";
 import { type Disk, devicesOf, knownDisk } from "./disks.ts";
 import { USUAL_TYPES } from "./keeperscript.ts";
-import { namesIn, realPathOf } from "./kernelfiles.ts";
+import { namesIn, realPathOf, textOf } from "./kernelfiles.ts";
 import { attribute, extentOf, overlap } from "./media.ts";
 import { listMounts, type Mount, mountsToward } from "./mounts.ts";
 
@@ -163,7 +163,16 @@ export async function devicesWith(fileSystem: string, mayBeIt: (number: string) 
 /** By the device, its medium and the file system that it lacks. A takeover would otherwise read the system's disk. */
 const unrelated = new Set<string>();
 
-/** Those of them that the kernel has mounted, also in another namespace or after a lazy unmount. */
+/** Whether udev has found another file system on the device. That answers for one that is slow or dead now. */
+export function hadAnother(number: string, fileSystem: string): boolean {
+  const [, uuid] = /^E:ID_FS_UUID=(.+)/m.exec(textOf(`/run/udev/data/b${number}`)) ?? [];
+  return unrelated.has(keyOf(number, fileSystem)) || (uuid !== undefined && !fileSystem.endsWith(` ${uuid}`));
+}
+
+const keyOf = (number: string, fileSystem: string): string =>
+  `${number} ${of(number, "diskseq")} ${extentOf(number)} ${fileSystem}`;
+
+/** Those that are mounted, also in another namespace or after a lazy unmount, and have or may have that file system. */
 export async function mountedDevicesWith(
   fileSystem: string,
   mayBeIt: (number: string) => boolean,
@@ -174,15 +183,14 @@ export async function mountedDevicesWith(
     ...names.map((name) => attribute(`/sys/class/block/${name}/dev`)),
     ...listMounts().flatMap((mount) => (mount.type === type ? mount.number : [])),
   ];
-  const keyOf = (number: string) => `${number} ${of(number, "diskseq")} ${extentOf(number)} ${fileSystem}`;
   const unknown = [...new Set(mounted)].filter(
-    (number) => number !== "" && !unrelated.has(keyOf(number)) && mayBeIt(number),
+    (number) => number !== "" && !unrelated.has(keyOf(number, fileSystem)) && mayBeIt(number),
   );
   const devices = unknown.length === 0 ? [] : allDevices().filter((number) => unknown.includes(number));
   const found = await Promise.all(devices.map((number) => readWithin(number, OTHER_MS)));
   const isIt = ({ TYPE, UUID }: Signature): boolean => `${TYPE} ${UUID}` === fileSystem;
-  for (const each of found) if (each.UUID && !isIt(each)) unrelated.add(keyOf(each.number));
-  return found.filter(isIt);
+  for (const each of found) if (each.UUID && !isIt(each)) unrelated.add(keyOf(each.number, fileSystem));
+  return found.filter((each) => isIt(each) || (each.hasFailed && !hadAnother(each.number, fileSystem)));
 }
 
 export interface Copy {

@@ -6,7 +6,7 @@ import { usersOfBlocks } from "./diskusers.ts";
 import { identityOf } from "./identity.ts";
 import { namesIn } from "./kernelfiles.ts";
 import { attribute, devicesWithin, extentOf, extentOfMedium, mediumOf, overlap } from "./media.ts";
-import { mountedDevicesWith } from "./signatures.ts";
+import { hadAnother, mountedDevicesWith } from "./signatures.ts";
 import { mountsOver, nameUsers } from "./users.ts";
 
 const sizeOf = (number: string): string => attribute(`/sys/dev/block/${number}/size`);
@@ -51,7 +51,10 @@ export async function useByTwin(
     const mounts = await mountsOver(extent, operation);
     if (mounts.length > 0 && !mounts.some(({ mount }) => mount.isWritable)) continue;
     const users = mounts.length > 0 ? mounts : await usersOfBlocks(extent, { at, own: twin }, operation);
-    const other = users.length > 0 ? await read(twin) : null;
+    if (users.length === 0) continue;
+    const other = await read(twin);
+    if (other === null && !hadAnother(twin.number, known.fileSystem))
+      throw new Error(`${twin.path} is in use and cannot be read, so it may be its disk under another id`);
     if (!other?.mounts || other.fileSystem !== known.fileSystem) continue;
     const original = originalOf(known);
     const own = original && (await read(original));
