@@ -505,6 +505,8 @@ test("X10: nor does another size, the lack of an id or of the member's link, or 
   await sh(`mount ${second} grown; sync -f grown`);
   t.after(() => sh("umount view"));
   assert.match(await use(), /in use under another id/);
+  await assert.rejects(start({ ...member, clearedDisk: known }), /in use under another id/, "on the holder");
+  await stop(member);
   await sh("mount --bind -o ro grown view; umount grown");
   assert.match(await use(), /in use under another/);
   await sh("rm grown.link");

@@ -18,6 +18,7 @@ import { otherGroupsOn, spareOriginals } from "./othermounts.ts";
 import { forgetMount, hasNote, notedMount, noteMount, ownMount, type Place } from "./ownmount.ts";
 import { learnLayout, requireRecoverable, requireUnusedByGroup, stampMount, thaw } from "./preparations.ts";
 import { whyReplaced, whyStaleBind } from "./replaced.ts";
+import { requireNoTwin } from "./twins.ts";
 import { nameUsers } from "./users.ts";
 
 const NEVER_WRITABLE = ["iso9660", "squashfs", "erofs", "udf"];
@@ -67,6 +68,7 @@ export function withMountsElsewhere(resource: Resource, agent: ResourceAgent): R
             `it ${PHRASES["found-active"]}: ${mount.source} is in use by ${nameUsers(users)}; free it`,
             "found-active",
           );
+        await requireNoTwin(resource, seen.place, operation);
         await requireUnusedByGroup(resource, seen.place.at, operation);
       }
       await learnLayout(resource, seen.place, operation);

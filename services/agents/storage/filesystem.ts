@@ -34,6 +34,7 @@ import { withPin } from "./pin.ts";
 import { learnLayout, requireRecoverable, requireUnusedByGroup, stampMount, thaw } from "./preparations.ts";
 import { whyReplaced, whyStaleBind } from "./replaced.ts";
 import { withShutdownOrder } from "./shutdownorder.ts";
+import { requireNoTwin } from "./twins.ts";
 import { nameUsers, type User, usersOf } from "./users.ts";
 
 /** Blocks that this machine read while another had the disk are stale. mount adds a hint after its reason. */
@@ -146,6 +147,7 @@ async function start(resource: Resource, operation: StartOperation): Promise<voi
       );
     const other = listMounts().find((mount) => isWithin(mount.at, at));
     if (other !== undefined) throw new Error(inTheWay(other));
+    await requireNoTwin(resource, place, operation);
     await requireUnusedByGroup(resource, at, operation);
     await learnLayout(resource, place, operation);
     if (!isBind(resource)) await requireRecoverable(resource, place, operation);

@@ -182,6 +182,10 @@ export async function mountedDevicesWith(
   const mounted = [
     ...names.map((name) => attribute(`/sys/class/block/${name}/dev`)),
     ...listMounts().flatMap((mount) => (mount.type === type ? mount.number : [])),
+    // A container may lack /sys/fs, and /proc/fs lists no device of an XFS.
+    ...(type === "xfs" && namesIn("/proc/fs/xfs").length > 0 && !existsSync("/sys/fs/xfs")
+      ? allDevices()
+      : []),
   ];
   const unknown = [...new Set(mounted)].filter(
     (number) => number !== "" && !unrelated.has(keyOf(number, fileSystem)) && mayBeIt(number),

@@ -1,5 +1,7 @@
 /** A second gateway may show a disk with another id, or with none. Such a device is its *twin* (X10). */
 import { type DiskIdentity, lacksMount } from "../../disknames.ts";
+import type { Resource, ResourceSpec } from "../../port.ts";
+import { PHRASES, ResourceError } from "../../resources.ts";
 import type { Operation } from "../resources/agent.ts";
 import type { Disk } from "./disks.ts";
 import { usersOfBlocks } from "./diskusers.ts";
@@ -7,7 +9,7 @@ import { identityOf } from "./identity.ts";
 import { namesIn } from "./kernelfiles.ts";
 import { attribute, devicesWithin, extentOf, extentOfMedium, mediumOf, overlap } from "./media.ts";
 import { hadAnother, mountedDevicesWith } from "./signatures.ts";
-import { mountsOver, nameUsers } from "./users.ts";
+import { mountsOver, nameUsers, type User, writersOf } from "./users.ts";
 
 const sizeOf = (number: string): string => attribute(`/sys/dev/block/${number}/size`);
 
@@ -36,6 +38,14 @@ export async function possibleTwinsOf(known: DiskIdentity): Promise<Disk[]> {
   return [...alike, ...mounted.filter(({ number }) => !alike.some((each) => each.number === number))];
 }
 
+async function usersOfTwin(twin: Disk, at: string, operation: Operation): Promise<User[]> {
+  const extent = extentOf(twin.number);
+  const mounts = await mountsOver(extent, operation);
+  if (mounts.length === 0) return usersOfBlocks(extent, { at, own: twin }, operation);
+  // A snapshot that is only read stays like the disk.
+  return mounts.some(({ mount }) => mount.isWritable) ? mounts : writersOf([twin.path], operation);
+}
+
 /** A clone that is in use soon has a superblock of its own, so a device that still reads like the disk is the disk. */
 export async function useByTwin(
   known: DiskIdentity,
@@ -46,11 +56,7 @@ export async function useByTwin(
   const read = (disk: Disk) =>
     identityOf({ disk, image: null }, operation.run, { isMounted: true }).catch(() => null);
   for (const twin of twins) {
-    const extent = extentOf(twin.number);
-    // A snapshot that is only read stays like the disk.
-    const mounts = await mountsOver(extent, operation);
-    if (mounts.length > 0 && !mounts.some(({ mount }) => mount.isWritable)) continue;
-    const users = mounts.length > 0 ? mounts : await usersOfBlocks(extent, { at, own: twin }, operation);
+    const users = await usersOfTwin(twin, at, operation);
     if (users.length === 0) continue;
     const other = await read(twin);
     if (other === null && !hadAnother(twin.number, known.fileSystem))
@@ -65,4 +71,21 @@ export async function useByTwin(
       );
   }
   return null;
+}
+
+/** The holder's own finding is no objection in a round (X9), so its start looks again. */
+export async function requireNoTwin(
+  { clearedDisk }: Resource & Pick<ResourceSpec, "clearedDisk">,
+  { at, disk }: { readonly at: string; readonly disk: Disk | null },
+  operation: Operation,
+): Promise<void> {
+  if (!clearedDisk || disk === null) return;
+  const isOther = ({ number }: Disk): boolean => !overlap(extentOf(number), extentOf(disk.number));
+  const use = await useByTwin(
+    clearedDisk,
+    (await possibleTwinsOf(clearedDisk)).filter(isOther),
+    at,
+    operation,
+  );
+  if (use !== null) throw new ResourceError(`it ${PHRASES["found-active"]}: ${use}`, "found-active");
 }
