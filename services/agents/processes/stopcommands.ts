@@ -40,8 +40,10 @@ function countIn(state: UnitState, of: Need["of"]): number {
 }
 
 function needOf(state: UnitState, run: Runs[string] | undefined, hasHardProofs: boolean): Need | undefined {
-  const of = (run?.isProcessless ?? state.remainsAfterExit) ? "stops" : "cleanups";
-  const count = of === "stops" || hasHardProofs ? countIn(state, of) : 0;
+  // A start that fails is followed only by ExecStopPost=.
+  const isStarting = run === undefined && state.remainsAfterExit === true;
+  const of = run?.isProcessless || (isStarting && countIn(state, "cleanups") === 0) ? "stops" : "cleanups";
+  const count = of === "stops" || isStarting || hasHardProofs ? countIn(state, of) : 0;
   return count > 0 ? { of, count, startedAt: state.startedAt, phase: "whole" } : undefined;
 }
 

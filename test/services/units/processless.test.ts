@@ -292,18 +292,28 @@ for (const [what, text, change, unit = "lost.service"] of [
     assert.equal((await next.ask("stop")).ok, true);
   });
 
-test("G8: so has that of a unit which is masked during its start", async (t) => {
-  const waits = "ExecStart=/bin/sh -c ': > /run/begun; until [ -e /run/go ]; do sleep 0.1; done'";
-  const driver = await reserveLost(t, `${EXPORT}\n${waits}\n`);
-  const started = driver.ask("start", { unit: "lost.service" });
-  await until("its start", () => has("/run/begun"));
-  await inUnits(MASK);
-  await machine.write("/run/go", "");
-  await started;
-  assert.match(String((await driver.ask("stop")).value), /has lost its stop command/);
-  await forgetLoss();
-  assert.equal((await driver.ask("stop")).ok, true);
-});
+for (const [what, more, change] of [
+  ["is masked", "", MASK],
+  [
+    "loses its ExecStopPost=",
+    EXPORT.match(/ExecStop=.*/)![0].replace("=", "Post="),
+    "sed -i /Post=/d lost.service",
+  ],
+] as const)
+  test(`G8: so has that of a unit which ${what} during its start`, async (t) => {
+    const waits =
+      "ExecStart=/bin/sh -c ': > /run/begun; until rm /run/go; do sleep 0.1; done; rm /run/begun; false'";
+    const driver = await reserveLost(t, `${EXPORT}\n${waits}\n${more}\n`);
+    const started = driver.ask("start", { unit: "lost.service" });
+    await until("its start", () => has("/run/begun"));
+    await inUnits(change);
+    await machine.write("/run/go", "");
+    await started;
+    await machine.run(["systemctl", "reset-failed"]);
+    assert.match(String((await driver.ask("stop")).value), /has lost its stop command/);
+    await forgetLoss();
+    assert.equal((await driver.ask("stop")).ok, true);
+  });
 
 test("G8: a unit may be masked while it runs, but not while it stops", async (t) => {
   const driver = await reserveLost(t, EXPORT);
