@@ -27,7 +27,9 @@ export const isStorage = (resource: Resource): boolean => footprintOf(resource) 
 
 /** Whether this option of a mount skips the journal, or lets the disk's cache reorder it. */
 export const defeatsJournal = (option: string): boolean =>
-  /^(noload|norecovery|nobarrier|barrier=(0+|none)|disable_roll_forward|fsync_mode=nobarrier)$/.test(option);
+  /^(noload|norecovery|nobarrier|barrier=(\+?(0[xX])?0+|none)|disable_roll_forward|fsync_mode=nobarrier)$/.test(
+    option,
+  );
 
 export const describeDisk = ({ fileSystem, medium, parts = [] }: DiskIdentity): string => {
   const media = [medium, ...parts].filter(Boolean).join(" and ");

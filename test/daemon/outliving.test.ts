@@ -475,7 +475,7 @@ test("G14: a supervisor's client counts also behind a variable or a function", (
     assert.deepEqual(supervisedWork(stepsOf(text)), [], text);
 });
 
-for (const option of ["upperdir=/srv/b", "degraded", "noload", "norecovery", "barrier=0"])
+for (const option of ["upperdir=/srv/b", "degraded", "noload", "norecovery", "barrier=0", "barrier=0x0"])
   test(`X6: a new mount with ${option} needs --force`, async () => {
     const yaml = yamlWith(`{filesystem: /dev/sdb, at: /srv/a, options: [noatime, ${option}]}`);
     const isTaken = async (isInForce: boolean, force: boolean) => {
