@@ -215,10 +215,11 @@ export class Reservations {
   #noteCleanup(unit: string, state: UnitState | undefined): void {
     const wanted = this.#wanted.get(unit);
     if (wanted === undefined) return;
-    const { cleansUp } = filesOf(this.#runtimeDirectory, wanted.name);
+    const { cleansUp, stopCommands } = filesOf(this.#runtimeDirectory, wanted.name);
     const all = state === undefined ? [] : [state, ...state.parts.values()];
     if (wanted.hasHardProofs && all.some(({ cleanup }) => cleanup)) writeFileSync(cleansUp, "");
-    else rmSync(cleansUp, { force: true });
+    // A part that runs keeps its cleanup when it loses its PartOf=.
+    else if (!wanted.hasHardProofs || !existsSync(stopCommands)) rmSync(cleansUp, { force: true });
   }
 
   /** As of the newest revision, if that has an opinion. */

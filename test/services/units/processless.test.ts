@@ -363,6 +363,18 @@ test("G8: a part that has lost its PartOf= is stopped all the same", async (t) =
   assert.equal((await machine.tryRun(["systemctl", "is-active", "lost"])).stdout, "inactive\n");
 });
 
+test("G8: the cleanup of such a server is not killed at the deadline", async (t) => {
+  const slow = CLEANING.replace(": >", "sleep 1; : >");
+  const driver = await reserveLost(t, `[Unit]\nPartOf=top.service\n${slow}`, "top.service");
+  await machine.run(["rm", "-f", "/run/closed"]);
+  await driver.ask("start", { unit: "top.service", deadline: 20_000 });
+  await inUnits("sed -i /PartOf/d lost.service");
+  await driver.ask("reserve", { unit: "top.service", hard: true });
+  await until("the guard's report", () => driver.exits.length > 0);
+  assert.equal((await driver.ask("kill")).value, null);
+  assert.ok(await has("/run/closed"));
+});
+
 test("G8: and a failure of that stop counts, also for the next daemon", async (t) => {
   const driver = await reserveLost(t, PART.replace(/ExecStop=.*/, "ExecStop=/bin/false"), "top.service");
   await driver.ask("start", { unit: "top.service" });
