@@ -470,6 +470,11 @@ export class CgroupRunner implements ServiceRunner {
     await this.#queues.inTurn(name, this.#stops.beginKill(name));
   }
 
+  /** Why the guard of the service's last start has ended it, if it has. */
+  lapseOf(name: string): string | undefined {
+    return this.#services.get(name)?.lapse;
+  }
+
   resourceStarted(name: string, monitors: Monitors): void {
     this.#services.get(name)?.delegation?.started(monitors);
   }
@@ -555,6 +560,7 @@ export class CgroupRunner implements ServiceRunner {
 
   #report(name: string, service: RunningService, why: string, byGuard: boolean, cause?: Cause): void {
     stopWatching(service);
+    if (byGuard) service.lapse = why;
     for (const listener of this.#listeners) listener(name, why, byGuard, cause);
   }
 }

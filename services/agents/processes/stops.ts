@@ -31,6 +31,8 @@ const KILL_PAUSE_MS = 50;
 /** A service, from its start or adoption until its cgroup is empty. */
 export interface RunningService {
   guard: ServiceGuard;
+  /** What was reported when its deadline had passed. */
+  lapse?: string;
   /** What the guard kills. */
   cgroups: readonly string[];
   /** A unit's are replaced whenever its processes may have changed. */

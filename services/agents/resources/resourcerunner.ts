@@ -55,7 +55,10 @@ interface Wanted extends Marked {
   told: Set<string> | null;
 }
 
-type Processes = ServiceRunner & { resourceStarted(name: string, monitors: Monitors): void };
+type Processes = ServiceRunner & {
+  resourceStarted(name: string, monitors: Monitors): void;
+  lapseOf(name: string): string | undefined;
+};
 
 export class ResourceRunner implements ServiceRunner {
   readonly disks: ReservedDisks;
@@ -162,6 +165,9 @@ export class ResourceRunner implements ServiceRunner {
       control.signal.throwIfAborted();
       await this.#processes.start(spec, token, deadline, adopt);
       wanted.guarded = true;
+      // On a busy machine the new guard may have fired by now, and its end was taken for an earlier one's.
+      const lapse = adopt ? this.#processes.lapseOf(name) : undefined;
+      if (lapse !== undefined) this.#ended(name, lapse, true);
       if (adopt) await this.#deps.outputs.open(name);
       else
         await startResource(this.#deps, wanted, control.signal, earlier).catch((error: unknown) => {

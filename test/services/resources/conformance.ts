@@ -4,6 +4,7 @@ import { execFileSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { isPopulated, killAll, processesIn } from "../../../services/agents/cgroup.ts";
+import { CgroupRunner } from "../../../services/agents/processes/cgrouprunner.ts";
 import { Sightings } from "../../../services/agents/resources/sightings.ts";
 import { bootId } from "../../../services/agents/storage/kernelfiles.ts";
 import type { ServiceSpec } from "../../../services/port.ts";
@@ -106,6 +107,24 @@ for (const [kind, { spec, isThere, breakIt, makeByHand }] of Object.entries(KIND
     assert.equal(await runner.probe(spec), null);
   });
 }
+
+test("X2: a guard that fires before its adoption has ended is reported", async (t) => {
+  const { spec } = KINDS.ocf!;
+  await start(spec);
+  nextDaemon();
+  const { start: guard } = CgroupRunner.prototype;
+  t.mock.method(
+    CgroupRunner.prototype,
+    "start",
+    async function (this: CgroupRunner, ...all: Parameters<typeof guard>) {
+      const fired = new Promise((resolve) => this.onExit(resolve));
+      await guard.apply(this, all);
+      await fired;
+    },
+  );
+  await start(spec, true, 300);
+  assert.equal(exits.length, 1);
+});
 
 test("X3: a start that finds its mount made by hand, and broken, notes that for the next probe", async () => {
   const { spec, makeByHand } = KINDS.filesystem!;
