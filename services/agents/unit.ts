@@ -10,7 +10,7 @@ import { UNIT_STOP_FACTOR } from "../port.ts";
 import { cgroupMount, isPopulated } from "./cgroup.ts";
 import { HeldBackJobs } from "./heldback.ts";
 import { noteRunning, strayNoteOf, strayServerOf } from "./pidfiles.ts";
-import { hasSystemd, systemctl } from "./systemctl.ts";
+import { hasSystemd, lastReload, systemctl } from "./systemctl.ts";
 import { type AskUnits, sharedPoll } from "./unitpoll.ts";
 import {
   allPartsOf,
@@ -51,6 +51,7 @@ export async function unitState(unit: string): Promise<UnitState> {
 
 /** The states of several units, keyed by the given names. */
 export async function unitStates(units: readonly string[]): Promise<Map<string, UnitState>> {
+  const reload = lastReload();
   const output = await describe([...units, ROOT_SLICE]);
   const partsOutput = new Map(output);
   for (;;) {
@@ -113,7 +114,7 @@ export async function unitStates(units: readonly string[]): Promise<Map<string, 
           : [];
       });
       const onDemand = family.filter((part) => !steady.includes(part));
-      return [unit, { ...own, activeTargets, onlyStarts, connections, family: { steady, onDemand } }];
+      return [unit, { ...own, reload, activeTargets, onlyStarts, connections, family: { steady, onDemand } }];
     }),
   );
 }
@@ -207,7 +208,9 @@ export async function stopUnit(
   if ([own, ...parts.values()].every(isOver) && bound.length + slices.length === 0) return;
   // systemd refuses to stop such a unit, and hangs on an ExecStopPost= that it begins there after a kill.
   const frozen = [[unit, own] as const, ...parts].flatMap(([name, { isFrozen }]) => (isFrozen ? name : []));
-  if (frozen.length > 0) await systemctl(["thaw", "--", ...frozen]).catch(() => {});
+  // A unit that has thawed meanwhile stops all the same, so only a stop that fails names this.
+  const thawing =
+    frozen.length === 0 ? "" : await systemctl(["thaw", "--", ...frozen]).then(() => "", messageOf);
   // systemctl waits for the others only if they are named.
   const all = [unit, ...parts.keys(), ...bound, ...slices];
   const overdueAt = monotonicNow() + timeout;
@@ -216,8 +219,9 @@ export async function stopUnit(
     const [verb, limit] =
       now < overdueAt ? (["stop", overdueAt] as const) : (["overdue-stop", until] as const);
     const order = systemctl(["stop", "--", ...all], Math.max(1, Math.ceil(Math.min(until, limit) - now)));
-    const failure = await heldBack.during(verb, all, order).then(() => null, messageOf);
-    if (failure === null) return;
+    const refusal = await heldBack.during(verb, all, order).then(() => null, messageOf);
+    if (refusal === null) return;
+    const failure = thawing === "" ? refusal : `${refusal}, after ${thawing}`;
     // The unit decides, not the job. A busy systemd begins the stop late, and a client's start job replaces it.
     const state = await stateWithin(unit, end - monotonicNow()).catch(() => null);
     if (state === null || state.refusesStop) throw new LeaseholdError("service", failure);

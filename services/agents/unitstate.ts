@@ -14,6 +14,8 @@ export interface UnitState {
   readonly bootDoubt?: BootDoubt | undefined;
   /** Likewise a step whose guest may outlast it or a part. */
   readonly unended?: string | undefined;
+  /** The last reload of systemd before the question. The answer is no older. Not set for parts. */
+  readonly reload?: number;
   readonly workingDirectory?: string;
   /** active, inactive, failed, activating, deactivating, ... */
   readonly active: string;

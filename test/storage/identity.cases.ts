@@ -513,6 +513,19 @@ test("X10: nor does another size, the lack of an id or of the member's link, or 
   assert.match(await use(), /in use under another/);
 });
 
+test("X10: a mount of a second id for reading holds nothing back, and hides no writer", async (t) => {
+  const [own, second] = [await newDisk("saved"), await attach("saved.img")];
+  for (const [at, each] of [own, second].entries()) await withId(t, each, `720${at}`);
+  const member = memberOn("saved.data", own);
+  const known = await identityIn(member);
+  const use = async () => (await runner.survey(member, { sought: [known], isKnown: true })).use ?? "";
+  await sh(`mkdir saved; mount -o ro ${second} saved`);
+  t.after(() => sh("umount saved"));
+  assert.equal(await use(), "");
+  await outsider(t, `exec 3>${second}`);
+  assert.match(await use(), /in use under another id.*writes to it/);
+});
+
 test("a disk with large sectors can be read", { skip: noXfs }, async (t) => {
   await sh("truncate -s 400M sectors.img; mkfs.xfs -qK -b size=16k -s size=16k sectors.img");
   const device = await attach("--sector-size 16384 sectors.img").catch(() => null);

@@ -29,9 +29,6 @@ interface Need {
 /** By unit. */
 type Needs = Readonly<Record<string, Need>>;
 
-/** An answer of systemd may be older than a reload that is younger than this. */
-const ANSWER_MS = 2000;
-
 function countIn(state: UnitState, of: Need["of"]): number {
   const commands = state[of] ?? [];
   const ending = new Set(commands.filter((words) => !onlyTidies(words)).map(String));
@@ -65,11 +62,6 @@ function judged(need: Need, state: UnitState, reload: number): Need | undefined 
   return { ...need, startedAt: state.startedAt, phase };
 }
 
-function withReload(need: Need): Need {
-  const reload = lastReload();
-  return Math.abs(Date.now() - reload) > ANSWER_MS ? { ...need, reload } : need;
-}
-
 export class StopCommands {
   readonly #runtimeDirectory: string;
   readonly #sightings: Sightings;
@@ -89,7 +81,7 @@ export class StopCommands {
       if ((needs[each]?.phase ?? "whole") !== "whole" || (record !== null && !runs(own))) continue;
       const need = needOf(own, record?.[each], hasHardProofs);
       if (need === undefined) delete needs[each];
-      else needs[each] = withReload(need);
+      else needs[each] = { ...need, reload: state.reload };
     }
     this.#keep(name, needs);
   }

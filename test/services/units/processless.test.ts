@@ -347,8 +347,7 @@ for (const [what, text, change] of [
 
 test("G8: so it does after an edit that systemd has not read", async (t) => {
   const driver = await reserveLost(t, CLEANING);
-  // A reload just before the start would count as one after it.
-  await machine.run(["sh", "-c", "rm -f /run/closed; sleep 3"]);
+  await machine.run(["rm", "-f", "/run/closed"]);
   await driver.ask("start", { unit: "lost.service" });
   await machine.run(["sed", "-i", "/StopPost/d", "/etc/systemd/system/lost.service"]);
   assert.equal((await driver.ask("stop")).value, null);
