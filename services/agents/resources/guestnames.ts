@@ -1,8 +1,9 @@
 /** Some agents read the name of their guest from a file at each call, and may then answer for another (X1). */
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import type { Resource } from "../../port.ts";
-import type { Operation, RunProgram } from "./agent.ts";
+import type { Resource, ResourceSpec } from "../../port.ts";
+import type { Operation, ResourceAgent, RunProgram } from "./agent.ts";
+import { agentOf } from "./kinds.ts";
 
 const ofLibvirt = (text: string): string =>
   [...text.matchAll(/<name>(.*)<\/name>\s*$/gm)].map(([, name]) => name).join("\n");
@@ -27,23 +28,57 @@ function placeOfName({ kind, subject, parameters }: Resource) {
   return way && file && !parameters.name ? { file, read: way.read } : undefined;
 }
 
-/** Undefined if the agent reads it from no file. Empty if it finds none there. */
-export async function guestNameOf(resource: Resource, run: RunProgram): Promise<string | undefined> {
-  const place = placeOfName(resource);
-  return place?.read((await run(["sh", "-c", 'exec grep -s name -- "$0"', place.file])).output);
+export const hasNamedGuest = (spec: ResourceSpec): boolean =>
+  !spec.reliesOnGuard && placeOfName(spec) !== undefined;
+
+/** Empty if the agent finds none in its file. */
+export async function guestNameOf(resource: Resource, run: RunProgram): Promise<string> {
+  const { file, read } = placeOfName(resource)!;
+  return read((await run(["sh", "-c", 'exec grep -s name -- "$0"', file])).output);
 }
 
-/** The resource with parameters that mean the guest of its start, if its file names another now. Otherwise null. */
-export async function withFormerGuest(
+/** The agent with parameters that mean this guest. Null if none do. */
+function agentFor(
   resource: Resource,
   guest: string,
-  { name, runtimeDirectory, run }: Operation,
-): Promise<Resource | null> {
-  if ((await guestNameOf(resource, run)) === guest) return null;
+  { name, runtimeDirectory }: Operation,
+): ResourceAgent | null {
   const { subject, parameters } = resource;
-  if (subject.endsWith(":Xen")) return { ...resource, parameters: { ...parameters, name: guest || name } };
+  if (subject.endsWith(":Xen"))
+    return agentOf({ ...resource, parameters: { ...parameters, name: guest || name } });
   if (guest === "") return null;
   const config = join(runtimeDirectory, `${name}.guest.xml`);
   writeFileSync(config, `<domain>\n<name>${guest}</name>\n</domain>\n`, { mode: 0o600 });
-  return { ...resource, parameters: { ...parameters, config } };
+  return agentOf({ ...resource, parameters: { ...parameters, config } });
+}
+
+/** The guest that the file names now, followed by those of the `known` that are not found stopped. */
+export async function guestsNow(
+  resource: Resource,
+  known: readonly string[],
+  operation: Operation,
+): Promise<string[]> {
+  const guests = [await guestNameOf(resource, operation.run)];
+  for (const guest of known.filter((each) => each !== guests[0])) {
+    const { state = "stopped" } = (await agentFor(resource, guest, operation)?.monitor(operation)) ?? {};
+    if (state !== "stopped") guests.push(guest);
+  }
+  return guests;
+}
+
+/** Those of the `known` that the file no longer names. */
+export async function stopFormerGuests(
+  resource: Resource,
+  known: readonly string[],
+  operation: Operation,
+): Promise<void> {
+  const present = known.length === 0 ? "" : await guestNameOf(resource, operation.run);
+  for (const guest of known) {
+    const agent = guest === present ? null : agentFor(resource, guest, operation);
+    if (agent === null) continue;
+    await agent.stop(operation);
+    const { state, why } = await agent.monitor(operation);
+    if (state !== "stopped")
+      throw new Error(`its former guest ${guest} is still there after its stop: ${why}`);
+  }
 }

@@ -12,6 +12,8 @@ export interface ResourceRecord {
   readonly phase: "starting" | "refused" | "up" | "stopping";
   /** A program of its start has ended by itself, with an error. It may have lacked something from the outset. */
   readonly isDeclined?: true;
+  /** Its agent lacked nothing just before the start. */
+  readonly wasAble?: boolean;
   /** Why a monitor has failed since the start. What works afterwards may have been started by hand, unguarded. */
   readonly failure?: string;
   /** Why it has hard proofs and is refused all the same: it has ordered a unit without the operator's word (G14). */
@@ -31,8 +33,8 @@ export interface ResourceRecord {
   /** The same for its monitors, whose watch lasts as long as the resource runs. */
   readonly openOfMonitors?: OpenRequests | undefined;
   readonly programs?: Programs;
-  /** The name that its file gave its guest at the start. */
-  readonly guest?: string | undefined;
+  /** The names that its file has given its guest while that ran, as far as those may still run. */
+  readonly guests?: readonly string[];
 }
 
 const SUFFIX = ".resource";

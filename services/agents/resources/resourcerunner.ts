@@ -25,6 +25,7 @@ import { ReturnedDisks } from "./returneddisks.ts";
 import {
   cgroupsOf,
   examine,
+  followGuest,
   type Marked,
   type StepDeps,
   startResource,
@@ -240,9 +241,11 @@ export class ResourceRunner implements ServiceRunner {
       const { failure } = this.#records.get(name) ?? {};
       if (this.#endsAsRefused(name)) return;
       if (failure !== undefined) return this.#ended(name, failure, false);
-      const health = await this.#operations.inTurn(name, () =>
-        examine(this.#deps, wanted, "monitor", signal),
-      );
+      const health = await this.#operations.inTurn(name, async () => {
+        const found = await examine(this.#deps, wanted, "monitor", signal);
+        if (works(found)) await followGuest(this.#deps, wanted, signal).catch(() => {}); // the next one tries again
+        return found;
+      });
       if (signal.aborted || this.#endsAsRefused(name)) return;
       const why = works(health)
         ? whyUnguarded(this.#deps, wanted.spec, pause < wanted.spec.monitor.every)

@@ -33,7 +33,7 @@ import {
   unitsOnlyOf,
   watchLaterRequests,
 } from "./askednotes.ts";
-import { guestNameOf, withFormerGuest } from "./guestnames.ts";
+import { guestNameOf, guestsNow, hasNamedGuest, stopFormerGuests } from "./guestnames.ts";
 import { agentOf, givesOwnOrders, isPackagedStorage, mayWrapUnits, missingAgent } from "./kinds.ts";
 import { removalAfterStop } from "./leftovers.ts";
 import { lsbProgram } from "./lsb.ts";
@@ -103,17 +103,19 @@ export async function startResource(
   if (spec.mayNotOrder && givesOwnOrders(spec)) await noteJobs();
   const openRequests = spec.reliesOnGuard ? undefined : { beganAt: bootNow(), calls: [] };
   // The stop before this start has removed the last record.
-  let guest: string | undefined;
+  let guests: string[] = [];
   const record = (phase: ResourceRecord["phase"]) =>
-    deps.records.put({ openRequests, guest, ...deps.records.get(name), spec, marks, phase });
+    deps.records.put({ openRequests, guests, wasAble, ...deps.records.get(name), spec, marks, phase });
   const missing = missingAgent(spec);
   if (missing !== null) throw wrongHere(missing);
+  const wasAble =
+    needsItsAgent(spec) && (await whyUnable(deps, { spec, marks }, null, cancel).catch(messageOf)) === null;
   const cgroup = join(deps.home, name);
   const start = () =>
     operate(deps, { name, action: "start", timeout, marks, cancel }, async (operation) => {
       const misplaced = await deps.mountPoints.whyMisplaced(spec, operation.run);
       if (misplaced !== null) throw wrongHere(misplaced);
-      if (!spec.reliesOnGuard) guest = await guestNameOf(spec, operation.run);
+      if (hasNamedGuest(spec)) guests = [await guestNameOf(spec, operation.run)];
       await agentOf(spec).start({
         ...operation,
         // A start that is refused before its first change leaves nothing to stop.
@@ -259,31 +261,56 @@ const SAYS_STOPPED = /:(VirtualDomain|exportfs|oraasm|oracle|oralsnr)$/;
 /** These lack only an interface or an address. Linux removes their work with that, or leftovers.ts does. */
 const ENDS_IN_KERNEL = /:(IPaddr2?|IPsrcaddr|Route)$/;
 
+/** Whether only its agent can say that it has stopped. Of storage, the kernel's word counts. */
+const needsItsAgent = (spec: ResourceSpec): boolean =>
+  spec.kind === "ocf" &&
+  !(spec.reliesOnGuard || spec.onlyProcesses || ENDS_IN_KERNEL.test(spec.subject)) &&
+  (SAYS_STOPPED.test(spec.subject) || diskNameOf(spec) === "");
+
 /**
  * An agent that has lost its configuration or program answers a stop with 0, and a probe with "stopped". Only its
- * recurring monitor tells (X1). Of storage, the kernel's word counts.
+ * recurring monitor tells (X1). Null if it lacks nothing.
  */
-async function requireAbleToStop(deps: StepDeps, record: Marked, probed: Health): Promise<void> {
-  const { spec, marks } = record;
-  if (spec.kind !== "ocf" || spec.reliesOnGuard || ENDS_IN_KERNEL.test(spec.subject)) return;
-  const saysStopped = SAYS_STOPPED.test(spec.subject);
-  if (!saysStopped && diskNameOf(spec) !== "") return;
-  const { state, cause, why } = isLasting(probed.cause) ? probed : await examine(deps, record, "monitor");
-  const lacksSomething = async (): Promise<boolean> => {
-    const request = { name: spec.name, action: "probe", timeout: spec.monitor.timeout, marks } as const;
-    return saysStopped || (await operate(deps, request, (operation) => rejectsSetup(spec, operation)));
-  };
-  if (isLasting(cause) || (state !== "stopped" && (await lacksSomething())))
-    throw new Error(
-      `its stop may have done nothing, because ${why}. Put back what it lacks, and the stop goes on`,
-    );
+async function whyUnable(
+  deps: StepDeps,
+  record: Marked,
+  probed: Health | null,
+  cancel?: AbortSignal,
+): Promise<string | null> {
+  const { marks } = record;
+  // A deep check is meant for a resource that runs.
+  const spec = { ...record.spec, monitor: { ...record.spec.monitor, depth: 0 } };
+  const { state, cause, why } =
+    probed !== null && isLasting(probed.cause)
+      ? probed
+      : await examine(deps, { spec, marks }, "monitor", cancel);
+  const request = { name: spec.name, action: "probe", timeout: spec.monitor.timeout, marks } as const;
+  const lacksSomething = async (): Promise<boolean> =>
+    SAYS_STOPPED.test(spec.subject) || operate(deps, request, (operation) => rejectsSetup(spec, operation));
+  return isLasting(cause) || (state !== "stopped" && (await lacksSomething())) ? why : null;
+}
+
+/** Call it after a monitor has found the resource running. Its guest may have been renamed under maintenance (X1). */
+export async function followGuest(
+  deps: StepDeps,
+  { spec, marks }: Marked,
+  cancel: AbortSignal,
+): Promise<void> {
+  const { name } = spec;
+  const { guests = [] } = deps.records.get(name) ?? {};
+  if (!hasNamedGuest(spec)) return;
+  const request = { name, action: "probe", timeout: spec.monitor.timeout, marks, cancel } as const;
+  const running = await operate(deps, request, (operation) => guestsNow(spec, guests, operation));
+  const record = deps.records.get(name);
+  if (record !== undefined && !isDeepStrictEqual(running, guests))
+    deps.records.put({ ...record, guests: running });
 }
 
 /** Throws unless nothing is left. A `timeout` of 0 stands for the recorded one. */
 export async function stopResource(deps: StepDeps, name: string, timeout: Millis): Promise<void> {
   const record = deps.records.get(name);
   if (record === undefined) return;
-  const { spec, marks, phase, guest } = record;
+  const { spec, marks, phase, guests = [] } = record;
   const wasUp = phase === "up" || phase === "stopping";
   const killProcesses = () => emptyMember(deps.runtimeDirectory, name, join(deps.home, name), KILL_MS);
   if (phase === "up") deps.records.put({ ...record, phase: "stopping" });
@@ -296,13 +323,15 @@ export async function stopResource(deps: StepDeps, name: string, timeout: Millis
   // A monitor that writes to a frozen file system would keep the stop from beginning.
   if (hasLeftovers(deps, name)) await thawMount(deps, record);
   const stop = async (operation: Operation): Promise<void> => {
-    const former = guest === undefined ? null : await withFormerGuest(spec, guest, operation);
-    if (former !== null) {
-      await agentOf(former).stop(operation);
-      const { state, why } = await agentOf(former).monitor(operation);
-      if (state !== "stopped")
-        throw new Error(`the guest of its start is still there after its stop: ${why}`);
-    }
+    // Another member may have got a former name.
+    const taken = deps.records
+      .all()
+      .flatMap((each) => (each.spec.name === name ? [] : (each.guests?.[0] ?? [])));
+    await stopFormerGuests(
+      spec,
+      guests.filter((each) => each === "" || !taken.includes(each)),
+      operation,
+    );
     await agentOf(spec).stop(operation);
     const removal = removalAfterStop(spec, wasUp);
     if (removal !== null) await succeed("the removal of what its stop has left", operation.run(removal));
@@ -322,8 +351,12 @@ export async function stopResource(deps: StepDeps, name: string, timeout: Millis
   if (health.state !== "stopped" && !cannotSay)
     throw new Error(`it is still there after its stop: ${health.why}`);
   if (spec.onlyProcesses) await killProcesses();
-  else if (wasUp || (phase === "starting" && !record.isDeclined))
-    await requireAbleToStop(deps, record, health);
+  const hasRun = wasUp || record.wasAble || (phase === "starting" && !record.isDeclined);
+  const lack = hasRun && needsItsAgent(spec) ? await whyUnable(deps, record, health) : null;
+  if (lack !== null)
+    throw new Error(
+      `its stop may have done nothing, because ${lack}. Put back what it lacks, and the stop goes on`,
+    );
   await resumed;
   await requestsNoted(name);
   const asked = unitsOnlyOf(deps.records, name);

@@ -1,7 +1,7 @@
 /** The agents of the package resource-agents. With OCF_TESTER=1, its tester judges the same parameters first. */
 import assert from "node:assert/strict";
 import { execSync, spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { isPopulated } from "../../../services/agents/cgroup.ts";
 import { ocfProgram } from "../../../services/agents/resources/ocf.ts";
@@ -159,6 +159,8 @@ case $1 in
   create) : >${WORK}/guest-$(sed -n 's,<name>\\(.*\\)</name>,\\1,p' $2) ;;
   shutdown | destroy) rm -f ${WORK}/guest-$2 ;;
 esac`;
+const notedGuests = (name: string): string =>
+  JSON.parse(readFileSync(`/run/leasehold/${name}.resource`, "utf8")).guests.join();
 const guests = () => readdirSync(WORK).flatMap((file) => /^guest-(.*)/.exec(file)?.[1] ?? []);
 
 test("X1: VirtualDomain has not stopped while it lacks a file, and also stops a guest that was renamed", {
@@ -184,6 +186,13 @@ test("X1: VirtualDomain has not stopped while it lacks a file, and also stops a 
   sh("sed -i s/shop/till/ shop.xml; : >guest-till");
   await runner.stop(spec.name, 0);
   assert.deepEqual(guests(), []);
+
+  await start({ ...spec, monitor: { ...spec.monitor, every: 200 } });
+  sh(": >guest-shop; sed -i s/till/shop/ shop.xml; rm guest-till");
+  await eventually("the new name to be noted", () => notedGuests(spec.name) === "shop");
+  sh(": >guest-till; sed -i s/shop/other/ shop.xml");
+  await runner.stop(spec.name, 0);
+  assert.deepEqual(guests(), ["till"], "a stranger has got the name of the start");
 });
 
 const XL = `#!/bin/sh

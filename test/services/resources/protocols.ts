@@ -26,9 +26,13 @@ test("an agent can tell a probe from a monitor, and new settings apply without a
   on("monitor", `echo ${said} $OCF_RESKEY_CRM_meta_interval $OCF_CHECK_LEVEL >> ${WORK}/seen`);
   await start(thing("monitor: {every: 1h, depth: 20}"));
   runner.retune([thing("monitor: {every: 10m, depth: 10}")]);
-  await eventually("a monitor", () => lines("seen").length === 2);
-  assert.deepEqual(lines("seen"), ["1 web.it 0750 0 0", "1 web.it 0750 600000 10"]);
-  assert.deepEqual(lines("calls"), ["monitor it", "start it", "monitor it"]);
+  await eventually("a monitor", () => lines("seen").length === 3);
+  assert.deepEqual(lines("seen"), [
+    "1 web.it 0750 3600000 0",
+    "1 web.it 0750 0 0",
+    "1 web.it 0750 600000 10",
+  ]);
+  assert.deepEqual(lines("calls"), ["monitor it", "monitor it", "start it", "monitor it"]);
 });
 
 for (const status of [2, 4, 5, 6])
@@ -130,8 +134,8 @@ test("a monitor that hangs round after round runs once at a time, dies with its 
     assert.match(exits.at(-1)!, /monitor did not end within 1500 ms/);
     assert.deepEqual(
       lines("pids").map((pid) => identify(Number(pid))),
-      // The stop between the rounds asks once more (X1).
-      Array(2 * round - 1).fill(null),
+      // Each start asks too, and so does the stop between the rounds (X1).
+      Array(3 * round - 1).fill(null),
     );
   }
 });
@@ -199,7 +203,20 @@ test("X1: nor is the resource of an agent that has lost its configuration, thoug
   assert.ok(!existsSync(`${WORK}/it/there`));
 });
 
-test("X1: that holds after a start that was cut short, and not after one that has failed", async () => {
+test("X1: that holds after a start that has failed because the agent lost something meanwhile", async () => {
+  const spec = { ...thing(), reliesOnGuard: false };
+  on("monitor", `[ -e ${WORK}/lost ] && [ "$OCF_RESKEY_CRM_meta_interval" != 0 ] && exit 5; exit 7`);
+  for (const status of [1, 5]) {
+    on("start", `: >${WORK}/lost; exit ${status}`);
+    await assert.rejects(start(spec));
+    await assert.rejects(runner.stop(spec.name, 0), /its stop may have done nothing/);
+    rmSync(`${WORK}/lost`);
+    await runner.stop(spec.name, 0);
+  }
+  for (const action of ["monitor", "start"]) on(action, "");
+});
+
+test("X1: of one that lacked it from the outset, it holds only after a start that was cut short", async () => {
   const spec = { ...thing(), reliesOnGuard: false, startTimeout: 2000 };
   const lacking = '[ "$OCF_RESKEY_CRM_meta_interval" = 0 ] && exit 7; exit 5';
   on("monitor", lacking);
