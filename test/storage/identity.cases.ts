@@ -513,6 +513,25 @@ test("X10: nor does another size, the lack of an id or of the member's link, or 
   assert.match(await use(), /in use under another/);
 });
 
+test("X10: a disk without an id is found on a second path, although its name is fixed", async (t) => {
+  const [own, second] = [await newDisk("twice"), await attach("twice.img")];
+  const inSysfs = [own, second].map((each) => `/sys/block/${basename(each)}/loop`);
+  const name = "/dev/disk/by-id/virtio-twice";
+  await sh(`for each in ${inSysfs.join(" ")} /dev/disk; do mkdir -p $each; mount -t tmpfs none $each; done
+mkdir twice /dev/disk/by-id; ln -s ${own} ${name}`);
+  t.after(() =>
+    sh(`umount twice ${inSysfs.join(" ")} /dev/disk; rmdir --ignore-fail-on-non-empty /dev/disk`),
+  );
+  const member = memberOn("twice.data", name);
+  const known = await identityIn(member);
+  const use = async () => (await runner.survey(member, { sought: [known], isKnown: true })).use ?? "";
+  assert.equal(await use(), "");
+  await sh(`mount ${second} twice; sync -f twice`);
+  assert.match(await use(), /in use under another id/);
+  await assert.rejects(start({ ...member, clearedDisk: known }), /in use under another id/);
+  await stop(member);
+});
+
 test("X10: a mount of a second id for reading holds nothing back, and hides no writer", async (t) => {
   const [own, second] = [await newDisk("saved"), await attach("saved.img")];
   for (const [at, each] of [own, second].entries()) await withId(t, each, `720${at}`);

@@ -150,14 +150,14 @@ async function survey(
   );
   const lacksAgent = missingAgent(spec) !== null;
   const [known] = isKnown ? sought : [];
-  const twins = known === undefined ? [] : await possibleTwinsOf(known);
+  const twins = known === undefined ? [] : await possibleTwinsOf({ known, name });
   const at = mountOf(spec)?.at ?? "";
   if (elsewhere.length === 0 && twins.length === 0 && !lacksAgent) return seen;
   const searched = await step("search", spec.monitor.timeout, async (operation): Promise<Survey> => {
     const use =
       (await useOfAny(elsewhere, at, operation)) ??
       (lacksAgent ? await useOf(spec, operation) : null) ??
-      (known ? await useByTwin(known, twins, at, operation) : null);
+      (known ? await useByTwin({ known, name }, twins, at, operation) : null);
     if (use !== null) return { use };
     return seen.found && elsewhere.length > 0 && (await meansStranger(spec, seen.found, elsewhere, operation))
       ? { isUnrelated: true }

@@ -1,9 +1,9 @@
 /** A second gateway may show a disk with another id, or with none. Such a device is its *twin* (X10). */
-import { type DiskIdentity, lacksMount } from "../../disknames.ts";
+import { type DiskIdentity, FIXED_NAME, lacksMount, mountedNameOf } from "../../disknames.ts";
 import type { Resource, ResourceSpec } from "../../port.ts";
 import { PHRASES, ResourceError } from "../../resources.ts";
 import type { Operation } from "../resources/agent.ts";
-import type { Disk } from "./disks.ts";
+import { type Disk, knownDisk } from "./disks.ts";
 import { usersOfBlocks } from "./diskusers.ts";
 import { identityOf } from "./identity.ts";
 import { namesIn } from "./kernelfiles.ts";
@@ -13,11 +13,20 @@ import { mountsOver, nameUsers, type User, writersOf } from "./users.ts";
 
 const sizeOf = (number: string): string => attribute(`/sys/dev/block/${number}/size`);
 
-const originalOf = ({ medium }: DiskIdentity): Disk | undefined => devicesWithin(extentOfMedium(medium))[0];
+/** A disk, and the name by which its member mounts it. */
+interface Named {
+  readonly known: DiskIdentity;
+  readonly name: string;
+}
+
+/** Without an id, a name that no copy takes over stands for one. Any other is ambiguous beside a twin. */
+function originalOf({ known: { medium }, name }: Named): Disk | undefined {
+  if (medium !== "") return devicesWithin(extentOfMedium(medium))[0];
+  return (FIXED_NAME.test(name) && knownDisk(name)) || undefined;
+}
 
 /** One device for each other id that has the size of the disk. It reads none. */
-function alikeWithOtherId(known: DiskIdentity): Disk[] {
-  const own = originalOf(known);
+function alikeWithOtherId(known: DiskIdentity, own: Disk | undefined): Disk[] {
   const isAlike = (number: string): boolean => own !== undefined && sizeOf(number) === sizeOf(own.number);
   const media = namesIn("/sys/dev/block").flatMap((number) =>
     isAlike(number) ? mediumOf(extentOf(number)) : [],
@@ -28,12 +37,15 @@ function alikeWithOtherId(known: DiskIdentity): Disk[] {
 }
 
 /** Those that are mounted count whatever their size, because a path may not have seen the disk grow. */
-export async function possibleTwinsOf(known: DiskIdentity): Promise<Disk[]> {
-  if (!known.medium.startsWith("wwid ")) return [];
+export async function possibleTwinsOf(disk: Named): Promise<Disk[]> {
+  const [{ known }, own] = [disk, originalOf(disk)];
+  const hasId = known.medium.startsWith("wwid ");
+  if (!hasId && (known.medium !== "" || own === undefined)) return [];
+  const extent = hasId ? extentOfMedium(known.medium) : extentOf(own!.number);
   // A logical volume has its id by every path, so one with another is a snapshot.
   const mayBeIt = (number: string): boolean =>
-    !overlap(extentOf(number), extentOfMedium(known.medium)) && !extentOf(number)[0]!.startsWith("mapped ");
-  const alike = alikeWithOtherId(known);
+    !overlap(extentOf(number), extent) && !extentOf(number)[0]!.startsWith("mapped ");
+  const alike = hasId ? alikeWithOtherId(known, own) : [];
   const mounted = await mountedDevicesWith(known.fileSystem, mayBeIt);
   return [...alike, ...mounted.filter(({ number }) => !alike.some((each) => each.number === number))];
 }
@@ -48,7 +60,7 @@ async function usersOfTwin(twin: Disk, at: string, operation: Operation): Promis
 
 /** A clone that is in use soon has a superblock of its own, so a device that still reads like the disk is the disk. */
 export async function useByTwin(
-  known: DiskIdentity,
+  { known, name }: Named,
   twins: readonly Disk[],
   at: string,
   operation: Operation,
@@ -62,7 +74,7 @@ export async function useByTwin(
     if (other === null && !hadAnother(twin.number, known.fileSystem))
       throw new Error(`${twin.path} is in use and cannot be read, so it may be its disk under another id`);
     if (!other?.mounts || other.fileSystem !== known.fileSystem) continue;
-    const original = originalOf(known);
+    const original = originalOf({ known, name });
     const own = original && (await read(original));
     if (own ? own.mounts === other.mounts : !lacksMount({ ...other, medium: known.medium }, known))
       return (
@@ -75,17 +87,13 @@ export async function useByTwin(
 
 /** The holder's own finding is no objection in a round (X9), so its start looks again. */
 export async function requireNoTwin(
-  { clearedDisk }: Resource & Pick<ResourceSpec, "clearedDisk">,
+  resource: Resource & Pick<ResourceSpec, "clearedDisk">,
   { at, disk }: { readonly at: string; readonly disk: Disk | null },
   operation: Operation,
 ): Promise<void> {
-  if (!clearedDisk || disk === null) return;
+  if (!resource.clearedDisk || disk === null) return;
+  const named = { known: resource.clearedDisk, name: mountedNameOf(resource) };
   const isOther = ({ number }: Disk): boolean => !overlap(extentOf(number), extentOf(disk.number));
-  const use = await useByTwin(
-    clearedDisk,
-    (await possibleTwinsOf(clearedDisk)).filter(isOther),
-    at,
-    operation,
-  );
+  const use = await useByTwin(named, (await possibleTwinsOf(named)).filter(isOther), at, operation);
   if (use !== null) throw new ResourceError(`it ${PHRASES["found-active"]}: ${use}`, "found-active");
 }
