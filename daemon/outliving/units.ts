@@ -59,15 +59,9 @@ export function stopCommandFault(group: GroupSpec, unit: string, state: UnitStat
     if (endsBy === "ExecStop")
       return (
         `${subject}, and a failed start skips ExecStop=; ` +
-        `${otherwise}give it an ExecStopPost=: systemctl edit ${name}`
+        `${otherwise}give it an ExecStopPost= that ends it too: systemctl edit ${name}`
       );
   }
-  for (const [name, own] of [[unit, state] as const, ...state.parts])
-    if (group.proofs === "hard" && own.hidesFailureBy && (own.endsBy ?? own.cleanup) && !own.isOnDemand)
-      return (
-        `with ${own.hidesFailureBy}, systemd hides a failed stop command of ${name}; take that setting out, ` +
-        "or write ExecStopPost=-COMMAND if its failure does not matter"
-      );
   const script = initScriptOf(state);
   // The unmount of a disk shows what such a stop has left.
   if (script !== undefined && group.proofs === "hard" && !group.members.some(impliesHardProofs))

@@ -204,11 +204,12 @@ export async function verifyStops(units: readonly string[], patience: Millis): P
     if (!hasFailedStop(state)) continue;
     const wasStarted = state.startedAt > state.stoppedAt || state.result === "start-limit-hit";
     const what = wasStarted && !state.hasBrokenStop ? "a restart" : "the stop command";
-    const advice = ["signal", "timeout"].includes(state.result)
-      ? ". Leasehold kills a stop that outlasts the member's stopTimeout; if this one needs longer, raise that"
-      : state.cleanup === "undone"
-        ? ". If its failure does not matter, write ExecStopPost=-COMMAND"
-        : "";
+    const advice =
+      state.result === "timeout" || state.hasKilledStop
+        ? ". Leasehold kills a stop that outlasts the member's stopTimeout; if this one needs longer, raise that"
+        : state.cleanup === "undone"
+          ? ". If its failure does not matter, write ExecStopPost=-COMMAND"
+          : "";
     throw new LeaseholdError(
       "service",
       `${what} of ${unit} has failed (${state.result}), so what the unit has set up may remain; ` +

@@ -26,7 +26,7 @@ import { hasSystemd, RUNTIME_UNITS } from "./systemctl.ts";
 import { tagOf } from "./tags.ts";
 import { isOver, reloadSystemd, type UnitState, unitStates } from "./unit.ts";
 import { behindDaemon } from "./unitorder.ts";
-import { isPlainTask } from "./unitstate.ts";
+import { isPlainTask, onlyTidies } from "./unitstate.ts";
 
 export interface Reservation {
   readonly unit: string;
@@ -217,7 +217,11 @@ export class Reservations {
     if (wanted === undefined) return;
     const { cleansUp, stopCommands } = filesOf(this.#runtimeDirectory, wanted.name);
     const all = state === undefined ? [] : [state, ...state.parts.values()];
-    if (wanted.hasHardProofs && all.some(({ cleanup }) => cleanup)) writeFileSync(cleansUp, "");
+    // A command whose failure does not matter must run all the same.
+    const hasCleanup = all.some(
+      ({ cleanups = [], isOnDemand }) => !isOnDemand && !cleanups.every(onlyTidies),
+    );
+    if (wanted.hasHardProofs && hasCleanup) writeFileSync(cleansUp, "");
     // A part that runs keeps its cleanup when it loses its PartOf=.
     else if (!wanted.hasHardProofs || !existsSync(stopCommands)) rmSync(cleansUp, { force: true });
   }

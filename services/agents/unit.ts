@@ -10,7 +10,7 @@ import { UNIT_STOP_FACTOR } from "../port.ts";
 import { cgroupMount, isPopulated } from "./cgroup.ts";
 import { HeldBackJobs } from "./heldback.ts";
 import { noteRunning, strayNoteOf, strayServerOf } from "./pidfiles.ts";
-import { hasSystemd, lastReload, systemctl } from "./systemctl.ts";
+import { hasSystemd, systemctl } from "./systemctl.ts";
 import { type AskUnits, sharedPoll } from "./unitpoll.ts";
 import {
   allPartsOf,
@@ -51,7 +51,6 @@ export async function unitState(unit: string): Promise<UnitState> {
 
 /** The states of several units, keyed by the given names. */
 export async function unitStates(units: readonly string[]): Promise<Map<string, UnitState>> {
-  const reload = lastReload();
   const output = await describe([...units, ROOT_SLICE]);
   const partsOutput = new Map(output);
   for (;;) {
@@ -114,7 +113,7 @@ export async function unitStates(units: readonly string[]): Promise<Map<string, 
           : [];
       });
       const onDemand = family.filter((part) => !steady.includes(part));
-      return [unit, { ...own, reload, activeTargets, onlyStarts, connections, family: { steady, onDemand } }];
+      return [unit, { ...own, activeTargets, onlyStarts, connections, family: { steady, onDemand } }];
     }),
   );
 }
@@ -207,7 +206,7 @@ export async function stopUnit(
   const slices = own.connections?.map(({ slice }) => slice) ?? [];
   if ([own, ...parts.values()].every(isOver) && bound.length + slices.length === 0) return;
   // systemd refuses to stop such a unit, and hangs on an ExecStopPost= that it begins there after a kill.
-  const frozen = [[unit, own] as const, ...parts].flatMap(([name, { isFrozen }]) => (isFrozen ? name : []));
+  const frozen = [...new Set([own, ...parts.values()].flatMap(({ frozenBy = [] }) => frozenBy))];
   // A unit that has thawed meanwhile stops all the same, so only a stop that fails names this.
   const thawing =
     frozen.length === 0 ? "" : await systemctl(["thaw", "--", ...frozen]).then(() => "", messageOf);

@@ -14,8 +14,6 @@ export interface UnitState {
   readonly bootDoubt?: BootDoubt | undefined;
   /** Likewise a step whose guest may outlast it or a part. */
   readonly unended?: string | undefined;
-  /** The last reload of systemd before the question. The answer is no older. Not set for parts. */
-  readonly reload?: number;
   readonly workingDirectory?: string;
   /** active, inactive, failed, activating, deactivating, ... */
   readonly active: string;
@@ -30,10 +28,11 @@ export interface UnitState {
   readonly hasBrokenStop?: boolean;
   /** How its last run has left the ExecStopPost= commands whose failure matters. Undefined if it has none. */
   readonly cleanup?: "done" | "undone" | undefined;
-  /** The setting by which systemd forgets that such a command has failed. */
-  readonly hidesFailureBy?: string | undefined;
-  /** By `systemctl freeze`. */
-  readonly isFrozen?: boolean;
+  readonly hasKilledStop?: boolean;
+  /** Such a command has failed in its last run, or may have, and its settings make systemd take that for a success. */
+  readonly hasHiddenFailure?: boolean;
+  /** The units of which one has paused it by `systemctl freeze`: its slices from the top, and itself. */
+  readonly frozenBy?: readonly string[];
   /** It is a job with such commands. Its next run, or a reload of systemd, erases their result. */
   readonly hasUnjudgedCleanup?: boolean;
   /** The words of all its start and stop commands. */
@@ -313,16 +312,24 @@ export const commandsIn = (output: string, prefix: string): string[][] =>
     name!.startsWith(prefix) ? [line!.split(" ")] : [],
   );
 
-/** These end nothing that a successor could meet, unless they act on the kernel, as on an export in configfs. */
-const TIDY_COMMAND = /^(\S*\/)?(rm|rmdir|unlink|touch|echo|logger|sleep|true)(?!.* \/(sys|proc)\/)( |$)/;
-export const onlyTidies = (words: readonly string[]): boolean => TIDY_COMMAND.test(words.join(" "));
+const ONLY_SAYS = /^(\S*\/)?(echo|logger|sleep|true)$/;
+const ON_FILES = /^(\S*\/)?(rm|rmdir|unlink|touch)$/;
+/** Any other path may lead to the kernel, as to an export in configfs. systemd shows no value of a variable. */
+const PLAIN_WORD = /^(-|\/(run|var|tmp|dev\/shm)\/(?!.*\.\.))/;
+
+/** Whether the command ends nothing that a successor could meet. */
+export const onlyTidies = ([program = "", ...words]: readonly string[]): boolean =>
+  ONLY_SAYS.test(program) || (ON_FILES.test(program) && words.every((word) => PLAIN_WORD.test(word)));
 const tidies = (line: string): boolean => commandsIn(line, "Exec").some(onlyTidies);
 /** systemd could not set the process up, as for a missing user, or has not got that far. */
 const UNSPAWNED = / code=(\(null\) |exited ; status=2[0-4]\d\b)/;
 
+/** The lines of those commands whose failure matters. */
+const judgedIn = (output: string, name: "ExecStop" | "ExecStopPost"): string[] =>
+  output.match(new RegExp(`^${name}=.* ignore_errors=no .*`, "gm"))?.filter((line) => !tidies(line)) ?? [];
+
 function cleanupOf(output: string): UnitState["cleanup"] {
-  const commands =
-    output.match(/^ExecStopPost=.* ignore_errors=no .*/gm)?.filter((line) => !tidies(line)) ?? [];
+  const commands = judgedIn(output, "ExecStopPost");
   if (commands.length === 0) return undefined;
   const starts = output.match(/^ExecStart\w*=.*/gm) ?? [];
   const wasUp =
@@ -336,13 +343,37 @@ function cleanupOf(output: string): UnitState["cleanup"] {
   return commands.every((line) => / code=exited ; status=0\b/.test(line)) ? "done" : "undone";
 }
 
-/** systemd applies SuccessExitStatus= to each command. A status above 128 stands for a signal. */
-function hidingSettingOf(output: string): string | undefined {
-  if (property("CollectMode", output) === "inactive-or-failed") return "CollectMode=inactive-or-failed";
-  const status = listProperty(output, "SuccessExitStatus").find(
-    (each) => Number(each) > 0 && Number(each) < 128,
+/** How a server answers the signal that stops it. */
+const AFTER_SIGNAL = ["0", "130", "143", "INT", "TERM"];
+
+/** systemd applies SuccessExitStatus= to each command. */
+function hidesFailure(output: string, endsByStop: boolean): boolean {
+  const excused = listProperty(output, "SuccessExitStatus");
+  const cleanups = judgedIn(output, "ExecStopPost");
+  const ends = [...cleanups, ...(endsByStop ? judgedIn(output, "ExecStop") : [])].flatMap(
+    (line) => / code=(?:exited ; status=(?!0)|killed ; status=\d+\/)(\w+)/.exec(line)?.[1] ?? [],
   );
-  return status && `SuccessExitStatus=${status}`;
+  const mayHide =
+    excused.some((each) => !AFTER_SIGNAL.includes(each)) ||
+    property("CollectMode", output) === "inactive-or-failed";
+  const isErased = cleanups.length > 0 && !/^Exec\w+=.* code=(?!\(null\))/m.test(output);
+  return ends.some((each) => excused.includes(each)) || (mayHide && isErased);
+}
+
+/** systemd never skips ExecStopPost=, but one that only tidies ends nothing. */
+function endingOf(output: string): UnitState["endsBy"] {
+  const ends = (name: string): boolean =>
+    output.match(new RegExp(`^${name}=.*`, "gm"))?.some((line) => !tidies(line)) === true;
+  if (property("RemainAfterExit", output) !== "yes" || SERVERS.includes(property("Type", output)))
+    return undefined;
+  const names = ["ExecStopPost", "ExecStop"] as const;
+  return names.find(ends) ?? names.find((name) => property(name, output) !== "");
+}
+
+function freezersOf(unit: string, output: string): string[] {
+  const state = property("FreezerState", output);
+  if (!/^(frozen|freezing)/.test(state)) return [];
+  return [...(state.endsWith("-by-parent") ? slicesOver(property("Slice", output)) : []), unit];
 }
 
 /** Debian's apache2 and haproxy name none, and dnsmasq takes a usual place when it is started by hand. */
@@ -368,6 +399,7 @@ export function stateOf(
   const isNoPart = (other: string): boolean => other.endsWith(".service") && !parts.has(other);
   const place = `${slicePath(value("Slice") || "system.slice")}/${folderOf(value("Id") || unit)}`;
   const perConnection = connectionOf(unit, output);
+  const endsBy = endingOf(output);
   return {
     active: value("ActiveState"),
     exited: value("SubState") === "exited",
@@ -376,14 +408,12 @@ export function stateOf(
       value("RemainAfterExit") === "yes" &&
       value("MainPID") === "0" &&
       !BY_SIGNAL.includes(value("ExecMainCode")),
-    endsBy:
-      value("RemainAfterExit") === "yes" && !SERVERS.includes(value("Type"))
-        ? (["ExecStopPost", "ExecStop"] as const).find((name) => value(name) !== "")
-        : undefined,
+    endsBy,
     hasBrokenStop: BROKEN_STOP.test(output),
+    hasKilledStop: /^ExecStop(Post)?=.* code=killed /m.test(output),
     cleanup: cleanupOf(output),
-    hidesFailureBy: hidingSettingOf(output),
-    isFrozen: /^(frozen|freezing)$/.test(value("FreezerState")),
+    hasHiddenFailure: hidesFailure(output, endsBy !== undefined),
+    frozenBy: freezersOf(unit, output),
     starts: commandsIn(output, "ExecStart"),
     stops: commandsIn(output, "ExecStop"),
     cleanups: commandsIn(output, "ExecStopPost"),
@@ -434,11 +464,15 @@ export function stateOf(
 }
 
 /** `a-b.slice` lies in `a.slice`. */
-export function slicePath(slice: string): string {
-  if (slice === ROOT_SLICE) return "";
-  const segments = slice.replace(/\.slice$/, "").split("-");
-  return segments.map((_, i) => `/${folderOf(`${segments.slice(0, i + 1).join("-")}.slice`)}`).join("");
+function slicesOver(slice: string): string[] {
+  const segments = slice === ROOT_SLICE ? [] : slice.replace(/\.slice$/, "").split("-");
+  return segments.map((_, i) => `${segments.slice(0, i + 1).join("-")}.slice`);
 }
+
+export const slicePath = (slice: string): string =>
+  slicesOver(slice)
+    .map((each) => `/${folderOf(each)}`)
+    .join("");
 
 const BPF_CONTROLLERS = "bpf-(firewall|devices|foreign|socket-bind|(restrict|bind)-network-interfaces?)";
 /** Names that could collide with the kernel's files, such as `memory.max`. systemd's cg_needs_escape(). */

@@ -135,17 +135,16 @@ test("a server, an init script's unit and a unit without a stop command need not
     assert.equal(await said(shown), "");
 });
 
-test("G8: with hard proofs, no setting may hide that a stop command has failed", async () => {
-  const post = (words: string) =>
-    `ExecStopPost={ path=/x ; argv[]=${words} ; ignore_errors=no ; start_time=[n/a] ; status=0/0 }\n`;
-  for (const setting of ["SuccessExitStatus=1 143", "CollectMode=inactive-or-failed"])
-    assert.match(await said(`${post("unexport")}${setting}\n`, "hard"), /^refused: .*hides a failed stop/);
-  assert.doesNotMatch(await said(`${post("unexport")}SuccessExitStatus=143\n`, "hard"), /^refused/);
-  assert.equal(await said(`${post("/bin/rmdir /run/x")}SuccessExitStatus=1\n`, "hard"), "");
-  assert.match(
-    await said(post("/bin/rmdir /sys/kernel/config/nvmet/ports/1"), "hard"),
-    /keeps its group down/,
-  );
+const post = (words: string) =>
+  `ExecStopPost={ path=/x ; argv[]=${words} ; ignore_errors=no ; start_time=[n/a] ; status=0/0 }\n`;
+
+test("G8: a command only tidies if it plainly names files that are not the kernel's", async () => {
+  for (const words of ["/bin/rmdir /run/x", "rm -f /var/lock/a /tmp/b", "/usr/bin/logger /sys/x"]) {
+    assert.equal(await said(post(words), "hard"), "");
+    assert.match(await said(EXPORT + post(words), "hard"), /^refused: .*give it an ExecStopPost= that ends/);
+  }
+  for (const path of ["/sys/kernel/config/nvmet/ports/1", "$DIR", "ports/1", "/run/../sys/x", "/config/x"])
+    assert.match(await said(post(`/bin/rmdir ${path}`), "hard"), /keeps its group down/, path);
 });
 
 test("G8: with hard proofs, the unit that systemd makes of an init script is refused for the script", async () => {

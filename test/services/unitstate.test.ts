@@ -146,3 +146,11 @@ test("G14: a timer's job and the instances named after it are parts, and what th
     "full@dump.service",
   ]);
 });
+
+test("a unit that is frozen through a slice is thawed from the top", () => {
+  const frozenBy = (state: string) =>
+    stateOf("a.service", `FreezerState=${state}\nSlice=app-web.slice\n`, "/", "", new Map()).frozenBy;
+  assert.deepEqual(frozenBy("running"), []);
+  assert.deepEqual(frozenBy("frozen"), ["a.service"]);
+  assert.deepEqual(frozenBy("frozen-by-parent"), ["app.slice", "app-web.slice", "a.service"]);
+});

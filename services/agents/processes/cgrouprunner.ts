@@ -287,7 +287,10 @@ export class CgroupRunner implements ServiceRunner {
         : this.#runWatchedUnit(spec, granted, service);
     const start = async (): Promise<void> => {
       if (adopted) void this.#watches.adoptedUnit(spec, service, state);
-      else if (state !== null) this.#noteStopCommands(spec, state, null);
+      else if (state !== null) {
+        this.#noteStopCommands(spec, state, null);
+        await this.#places.stopCommands.settled();
+      }
       const cgroups = adopted || state === null ? [] : endingByStop(state).map(({ cgroup }) => cgroup);
       if (cgroups.length === 0) return run();
       service.bootUnits = await bootUnitsOfStart(

@@ -1,18 +1,18 @@
 /**
  * Notes which of a member's units end only by their stop commands. systemd drops those when a unit is masked, removed
- * or rewritten, and its stop then succeeds without having done anything (G8).
+ * or rewritten, and its stop then succeeds without having done anything. A setting can hide their failure too (G8).
  */
 import { readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { isDeepStrictEqual } from "node:util";
-import { LeaseholdError } from "../../../errors.ts";
+import { LeaseholdError, messageOf } from "../../../errors.ts";
 import { filesOf } from "../files.ts";
 import type { Runs } from "../processless.ts";
 import { Sightings, sightingsIn } from "../resources/sightings.ts";
 import { bootId } from "../storage/kernelfiles.ts";
-import { lastReload } from "../systemctl.ts";
 import { attempt } from "../tags.ts";
 import { runs, type UnitState, unitStates } from "../unit.ts";
 import { onlyTidies } from "../unitstate.ts";
+import { LoadedUnits } from "./loadedunits.ts";
 
 interface Need {
   /** Of a unit without a process, all stop commands count. Of a server, only its ExecStopPost= do. */
@@ -20,11 +20,25 @@ interface Need {
   /** A command that takes the place of another is believed, as after an upgrade. */
   readonly count: number;
   readonly startedAt: number;
-  /** The reload of systemd after which it was seen with them all. */
-  readonly reload?: number | undefined;
-  /** `lacking`: it runs without some. `skipped`: it has ended so. */
-  readonly phase: "whole" | "lacking" | "skipped";
+  /** It was noted before its start. Until that, systemd shows how its last run has ended. */
+  readonly isEarly?: boolean;
+  /** `lacking`: it runs without some. `skipped`: it has ended so. `hidden`: one has failed, and the unit has not. */
+  readonly phase: "whole" | "lacking" | Fault;
 }
+
+/** These last until an operator's `forget`. */
+const FAULTS = {
+  skipped: {
+    shape: "stop commands",
+    what: "was masked, removed or rewritten, and has lost its stop command",
+  },
+  hidden: {
+    shape: "hidden failure",
+    what: "has a stop command that did not show a success, which its SuccessExitStatus= or CollectMode= hides",
+  },
+};
+type Fault = keyof typeof FAULTS;
+const isFault = (phase: string): phase is Fault => phase in FAULTS;
 
 /** By unit. */
 type Needs = Readonly<Record<string, Need>>;
@@ -41,17 +55,19 @@ function needOf(state: UnitState, run: Runs[string] | undefined, hasHardProofs: 
   const isStarting = run === undefined && state.remainsAfterExit === true;
   const of = run?.isProcessless || (isStarting && countIn(state, "cleanups") === 0) ? "stops" : "cleanups";
   const count = of === "stops" || isStarting || hasHardProofs ? countIn(state, of) : 0;
-  return count > 0 ? { of, count, startedAt: state.startedAt, phase: "whole" } : undefined;
+  const { startedAt } = state;
+  return count > 0 ? { of, count, startedAt, isEarly: !runs(state), phase: "whole" } : undefined;
 }
 
 /** What a new state makes of a need. Undefined once the unit has ended by its commands. */
-function judged(need: Need, state: UnitState, reload: number): Need | undefined {
+function judged(need: Need, state: UnitState): Need | undefined {
   const isWhole = countIn(state, need.of) >= need.count;
   const wasWhole = need.phase === "whole";
-  if (need.phase === "skipped") return need;
+  if (isFault(need.phase)) return need;
   if (!runs(state) && state.active !== "deactivating" && !state.busy) {
-    // systemd reads the files of a unit that has ended anew, but those of one that runs only at a reload.
-    if (!(isWhole || reload === need.reload) || !wasWhole) return { ...need, phase: "skipped" };
+    if (!isWhole || !wasWhole) return { ...need, phase: "skipped" };
+    const hasRun = !need.isEarly || state.startedAt !== need.startedAt;
+    if (hasRun && state.hasHiddenFailure && state.active !== "failed") return { ...need, phase: "hidden" };
     return state.active === "failed" && (state.hasBrokenStop || state.cleanup === "undone")
       ? need
       : undefined;
@@ -59,12 +75,14 @@ function judged(need: Need, state: UnitState, reload: number): Need | undefined 
   if (!isWhole && !wasWhole && state.startedAt !== need.startedAt) return { ...need, phase: "skipped" };
   // Commands that come back in the middle of a stop may be too late.
   const phase = isWhole && (wasWhole || runs(state)) ? "whole" : "lacking";
-  return { ...need, startedAt: state.startedAt, phase };
+  const isEarly = need.isEarly === true && state.startedAt === need.startedAt;
+  return { ...need, startedAt: state.startedAt, isEarly, phase };
 }
 
 export class StopCommands {
   readonly #runtimeDirectory: string;
   readonly #sightings: Sightings;
+  readonly #loaded = new LoadedUnits();
   readonly #warn: (name: string, text: string) => void;
 
   constructor(runtimeDirectory: string, warn: (name: string, text: string) => void) {
@@ -81,9 +99,14 @@ export class StopCommands {
       if ((needs[each]?.phase ?? "whole") !== "whole" || (record !== null && !runs(own))) continue;
       const need = needOf(own, record?.[each], hasHardProofs);
       if (need === undefined) delete needs[each];
-      else needs[each] = { ...need, reload: state.reload };
+      else needs[each] = need;
     }
     this.#keep(name, needs);
+  }
+
+  /** Resolves once systemd keeps the results of the units that were noted. */
+  settled(): Promise<void> {
+    return this.#loaded.settled();
   }
 
   /** Asks systemd, which no longer lists a masked part with its unit. Call it after a reload. */
@@ -105,56 +128,57 @@ export class StopCommands {
 
   /** Of a member that is down. */
   async mayHaveLeftWork(name: string): Promise<boolean> {
-    return (await this.#wereSkipped(name)) || Object.keys(this.#needsOf(name)).length > 0;
+    return (await this.#faultOf(name)) !== undefined || Object.keys(this.#needsOf(name)).length > 0;
   }
 
-  /** That lasts until an operator's `forget`. */
-  async #wereSkipped(name: string): Promise<boolean> {
+  async #faultOf(name: string): Promise<string | undefined> {
     await this.review(name);
     const ended = Object.entries(this.#needsOf(name)).map(([unit, need]): [string, Need] => [
       unit,
-      need.phase === "whole" ? need : { ...need, phase: "skipped" },
+      need.phase === "lacking" ? { ...need, phase: "skipped" } : need,
     ]);
     this.#keep(name, Object.fromEntries(ended));
-    return this.#sightings.has(memberOf(name));
+    return Object.values(FAULTS).find(({ shape }) => this.#sightings.has({ name, shape }))?.what;
   }
 
   /** Throws LeaseholdError "service". */
   async verify(name: string, unit: string): Promise<void> {
-    if (await this.#wereSkipped(name))
+    const fault = await this.#faultOf(name);
+    if (fault !== undefined)
       throw new LeaseholdError(
         "service",
-        `${unit} or a part of it was masked, removed or rewritten, and has lost its stop command. What it has set ` +
-          `up may remain; clean up, and run on that machine: leasehold forget ${name}`,
+        `${unit} or a part of it ${fault}. What it has set up may remain; ` +
+          `clean up, and run on that machine: leasehold forget ${name}`,
       );
   }
 
   #judged(name: string, states: ReadonlyMap<string, UnitState>): Needs {
     const entries = Object.entries(this.#needsOf(name)).flatMap(([unit, before]) => {
       const state = states.get(unit);
-      const need = state === undefined ? before : judged(before, state, lastReload());
+      const need = state === undefined ? before : judged(before, state);
       if (need?.phase === "lacking" && before.phase === "whole")
         this.#warn(name, `${unit} has lost a stop command; put that back before it stops, or its stop fails`);
-      if (need?.phase === "skipped")
-        this.#warn(
-          name,
-          `${unit} has ended without a stop command; clean up, and run: leasehold forget ${name}`,
-        );
+      if (need !== undefined && isFault(need.phase))
+        this.#warn(name, `${unit} ${FAULTS[need.phase].what}; clean up, and run: leasehold forget ${name}`);
       return need === undefined ? [] : [[unit, need] as const];
     });
     return Object.fromEntries(entries);
   }
 
   #keep(name: string, needs: Needs): void {
-    let kept = Object.entries(needs);
-    if (kept.some(([, { phase }]) => phase === "skipped")) {
-      this.#sightings.add(memberOf(name));
-      // In a full folder, only the former list would tell the next daemon.
-      if (!sightingsIn(this.#runtimeDirectory).some((each) => each.name === name)) return;
-      kept = kept.filter(([, { phase }]) => phase !== "skipped");
-    }
+    const faults = Object.values(needs).flatMap(({ phase }) => (isFault(phase) ? FAULTS[phase] : []));
+    for (const { shape } of faults) this.#sightings.add({ name, shape });
+    // In a full folder, only the former list would tell the next daemon.
+    if (faults.length > 0 && !sightingsIn(this.#runtimeDirectory).some((each) => each.name === name)) return;
+    const kept = Object.entries(needs).filter(([, { phase }]) => !isFault(phase));
     const [file, next] = [filesOf(this.#runtimeDirectory, name).stopCommands, Object.fromEntries(kept)];
-    if (isDeepStrictEqual(next, this.#needsOf(name))) return;
+    const before = this.#needsOf(name);
+    const ended = Object.keys(before).filter((unit) => !(unit in next));
+    this.#loaded.set(ended, false).catch(() => {}); // a unit that stays in memory does no harm
+    this.#loaded
+      .set(Object.keys(next), true)
+      .catch((error) => this.#warn(name, `systemd may forget how its stop ends: ${messageOf(error)}`));
+    if (isDeepStrictEqual(next, before)) return;
     if (kept.length === 0) rmSync(file, { force: true });
     else {
       writeFileSync(`${file}.new`, JSON.stringify(next), { mode: 0o600 });
@@ -171,5 +195,3 @@ export class StopCommands {
     }
   }
 }
-
-const memberOf = (name: string) => ({ name, shape: "stop commands" });

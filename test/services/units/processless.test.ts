@@ -315,6 +315,45 @@ for (const [what, more, change] of [
     assert.equal((await driver.ask("stop")).ok, true);
   });
 
+const excusing = (text: string, command: string, excused: string): string =>
+  `${text.replace(/(?<=ExecStop\w*=).*/, () => `/bin/sh -c '${command}'`)}SuccessExitStatus=${excused}\n`;
+
+for (const [what, text, change = "true"] of [
+  ["with 255", excusing(CLEANING, "exit 255", "143 255")],
+  ["by a signal", excusing(EXPORT, "kill -9 $$$$", "SIGKILL")],
+  ["after an edit", excusing(CLEANING, "exit 1", "2"), "echo SuccessExitStatus=1 >>lost.service"],
+] as const)
+  test(`G8: SuccessExitStatus= hides no stop command that fails ${what}`, async (t) => {
+    const driver = await reserveLost(t, text);
+    await driver.ask("start", { unit: "lost.service" });
+    await inUnits(change);
+    assert.match(String((await driver.ask("stop")).value), /SuccessExitStatus=.* hides.*forget group.unit/);
+    await forgetLoss();
+    assert.equal((await driver.ask("stop")).value, null);
+  });
+
+test("G8: nor does a reload that has erased the result while no daemon ran", async (t) => {
+  const driver = await reserveLost(t, excusing(CLEANING, "exit 1", "1"));
+  await driver.ask("start", { unit: "lost.service", deadline: 60_000 });
+  await machine.run(["pkill", "-KILL", "-f", "unitdriver"]);
+  await inUnits("systemctl stop lost");
+  const next = newDriver();
+  assert.deepEqual((await next.ask("running")).value, ["group.unit"]);
+  assert.match(String((await next.ask("stop")).value), /SuccessExitStatus=.* hides/);
+  await forgetLoss();
+  assert.equal((await next.ask("stop")).value, null);
+});
+
+test("G8: nor does CollectMode=, and a crash before it is not blamed on stopTimeout", async (t) => {
+  const failing = CLEANING.replace(/Post=.*/, "Post=/bin/false");
+  const driver = await reserveLost(t, `[Unit]\nCollectMode=inactive-or-failed\n${failing}`);
+  await driver.ask("start", { unit: "lost.service" });
+  await machine.run(["systemctl", "kill", "--kill-whom=main", "--signal=KILL", "lost"]);
+  assert.match(String((await driver.ask("stop")).value), /has failed .*write ExecStopPost=-COMMAND$/);
+  await machine.run(["systemctl", "reset-failed"]);
+  assert.equal((await driver.ask("stop")).value, null);
+});
+
 test("G8: a unit may be masked while it runs, but not while it stops", async (t) => {
   const driver = await reserveLost(t, EXPORT);
   async function whileMasked(line: string, afterwards = "true"): Promise<unknown> {
@@ -336,6 +375,11 @@ test("G8: a unit may be masked while it runs, but not while it stops", async (t)
 for (const [what, text, change] of [
   ["a command that is replaced", CLEANING, "sed -i s/closed/shut/ lost.service"],
   ["the loss of one that only logs", `${CLEANING}ExecStopPost=/bin/echo\n`, "sed -i /echo/d lost.service"],
+  [
+    "a SuccessExitStatus= that its command does not need",
+    CLEANING,
+    "echo SuccessExitStatus=1 >>lost.service",
+  ],
   ["a typing error beside its commands", CLEANING, "echo ExecStart=/bin/true >>lost.service"],
 ] as const)
   test(`G8: a unit stops well after ${what}`, async (t) => {
@@ -349,9 +393,11 @@ test("G8: so it does after an edit that systemd has not read", async (t) => {
   const driver = await reserveLost(t, CLEANING);
   await machine.run(["rm", "-f", "/run/closed"]);
   await driver.ask("start", { unit: "lost.service" });
-  await machine.run(["sed", "-i", "/StopPost/d", "/etc/systemd/system/lost.service"]);
+  await machine.run(["sh", "-ec", "sed -i /StopPost/d /etc/systemd/system/lost.service; touch /run/systemd"]);
   assert.equal((await driver.ask("stop")).value, null);
   assert.ok(await has("/run/closed"));
+  const isKept = ["systemctl", "is-active", "leasehold-keeps@lost.service.target"];
+  await until("systemd to be free to unload it", async () => (await machine.tryRun(isKept)).status !== 0);
 });
 
 test("G8: a part that has lost its PartOf= is stopped all the same", async (t) => {
@@ -362,9 +408,19 @@ test("G8: a part that has lost its PartOf= is stopped all the same", async (t) =
   assert.equal((await machine.tryRun(["systemctl", "is-active", "lost"])).stdout, "inactive\n");
 });
 
-test("G8: the cleanup of such a server is not killed at the deadline", async (t) => {
-  const slow = CLEANING.replace(": >", "sleep 1; : >");
-  const driver = await reserveLost(t, `[Unit]\nPartOf=top.service\n${slow}`, "top.service");
+const SLOW = CLEANING.replace(": >", "sleep 1; : >");
+
+test("G8: a cleanup whose failure does not matter is not killed at the deadline", async (t) => {
+  const driver = await reserveLost(t, SLOW.replace("Post=", "Post=-"));
+  await machine.run(["rm", "-f", "/run/closed"]);
+  await driver.ask("start", { unit: "lost.service", deadline: 5000 });
+  await until("the guard's report", () => driver.exits.length > 0);
+  assert.equal((await driver.ask("kill")).value, null);
+  assert.ok(await has("/run/closed"));
+});
+
+test("G8: nor is that of a part that has lost its PartOf=", async (t) => {
+  const driver = await reserveLost(t, `[Unit]\nPartOf=top.service\n${SLOW}`, "top.service");
   await machine.run(["rm", "-f", "/run/closed"]);
   await driver.ask("start", { unit: "top.service", deadline: 20_000 });
   await inUnits("sed -i /PartOf/d lost.service");
