@@ -527,6 +527,8 @@ mkdir twice /dev/disk/by-id; ln -s ${own} ${name}`);
   const use = async () => (await runner.survey(member, { sought: [known], isKnown: true })).use ?? "";
   assert.equal(await use(), "");
   await sh(`mount ${second} twice; sync -f twice`);
+  const beforeRecord = await runner.survey(member, { sought: [known], isKnown: false });
+  assert.match(beforeRecord.use ?? "", /in use under another id/);
   assert.match(await use(), /in use under another id/);
   await assert.rejects(start({ ...member, clearedDisk: known }), /in use under another id/);
   await stop(member);

@@ -22,7 +22,7 @@ import { ResourceRecords } from "../resources/records.ts";
 import { Queues } from "../spawnqueue.ts";
 import { activeVolume } from "./activevolumes.ts";
 import { ruleOutMountsById } from "./bootmounts.ts";
-import { findSource, isOf, knownDisk, mountPointOf } from "./disks.ts";
+import { type Disk, findSource, isOf, knownDisk, mountPointOf } from "./disks.ts";
 import { isContainer, usersOfBlocks, usersOfDisks } from "./diskusers.ts";
 import { formerDisks, sequenceOf } from "./formerdisks.ts";
 import { identityOf, inspect, isSurelyNoneOf } from "./identity.ts";
@@ -31,7 +31,7 @@ import { devicesWithin, extentOf, extentOfMedium, isInFile, mediumOf } from "./m
 import { listMounts } from "./mounts.ts";
 import { isBtrfs, mountedPartsOf } from "./parts.ts";
 import { devicesWith } from "./signatures.ts";
-import { possibleTwinsOf, useByTwin } from "./twins.ts";
+import { type Named, possibleTwinsOf, useByTwin } from "./twins.ts";
 import { deviceMounts, mountsOver, nameUsers, type User } from "./users.ts";
 
 export interface SurveyRequest {
@@ -149,15 +149,17 @@ async function survey(
     (each) => seen.found === undefined || (isKnown && isAnother(each, seen.found)),
   );
   const lacksAgent = missingAgent(spec) !== null;
-  const [known] = isKnown ? sought : [];
-  const twins = known === undefined ? [] : await possibleTwinsOf({ known, name });
+  const twins: [Named, Disk[]][] = [];
+  for (const known of sought) {
+    const found = await possibleTwinsOf({ known, name });
+    if (found.length > 0) twins.push([{ known, name }, found]);
+  }
   const at = mountOf(spec)?.at ?? "";
   if (elsewhere.length === 0 && twins.length === 0 && !lacksAgent) return seen;
   const searched = await step("search", spec.monitor.timeout, async (operation): Promise<Survey> => {
-    const use =
-      (await useOfAny(elsewhere, at, operation)) ??
-      (lacksAgent ? await useOf(spec, operation) : null) ??
-      (known ? await useByTwin({ known, name }, twins, at, operation) : null);
+    let use =
+      (await useOfAny(elsewhere, at, operation)) ?? (lacksAgent ? await useOf(spec, operation) : null);
+    for (const [disk, found] of twins) use ??= await useByTwin(disk, found, at, operation);
     if (use !== null) return { use };
     return seen.found && elsewhere.length > 0 && (await meansStranger(spec, seen.found, elsewhere, operation))
       ? { isUnrelated: true }

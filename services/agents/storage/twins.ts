@@ -14,7 +14,7 @@ import { mountsOver, nameUsers, type User, writersOf } from "./users.ts";
 const sizeOf = (number: string): string => attribute(`/sys/dev/block/${number}/size`);
 
 /** A disk, and the name by which its member mounts it. */
-interface Named {
+export interface Named {
   readonly known: DiskIdentity;
   readonly name: string;
 }
