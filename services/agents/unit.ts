@@ -2,6 +2,7 @@
  * Runs a systemd unit as a service. systemd starts and stops it, and a service guard enforces the deadline as
  * for a command. Only Leasehold can start it (`reserved.ts`).
  */
+import { existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis } from "../../consensus/core/types.ts";
@@ -25,6 +26,7 @@ import {
   stateOf,
   steadyPartsOf,
   type UnitState,
+  unexecutedIn,
 } from "./unitstate.ts";
 
 export type { UnitState } from "./unitstate.ts";
@@ -32,6 +34,7 @@ export type { UnitState } from "./unitstate.ts";
 /** A reload is slow, because it runs every generator of the machine. */
 const RELOAD_MS = 90_000;
 const POLL_PAUSE_MS = 100;
+const OF_SYSTEM = /^\/(usr|s?bin|lib|etc|opt)\//;
 
 const heldBack = new HeldBackJobs({
   states: (units) => unitStates(units),
@@ -67,7 +70,11 @@ export async function unitStates(units: readonly string[]): Promise<Map<string, 
   const mount = cgroupMount();
   const root = property("ControlGroup", output.get(ROOT_SLICE) ?? "");
   const state = (unit: string, text: string, own: ReadonlyMap<string, UnitState>): UnitState => {
-    const shown = stateOf(unit, text, mount, root, own);
+    const said = stateOf(unit, text, mount, root, own);
+    const program = said.cleanup === "undone" ? unexecutedIn(text) : undefined;
+    // Its cleanup had nothing to end. A look at a path on a shared disk could hang.
+    const isMissing = program !== undefined && OF_SYSTEM.test(program) && !existsSync(program);
+    const shown: UnitState = isMissing ? { ...said, cleanup: "done" } : said;
     noteRunning(unit, shown);
     // A start job may be waiting, which the reservation will skip.
     return isOver({ ...shown, busy: false }) ? { ...shown, strayPid: strayServerOf(unit, shown) } : shown;

@@ -312,8 +312,8 @@ export const commandsIn = (output: string, prefix: string): string[][] =>
     name!.startsWith(prefix) ? [line!.split(" ")] : [],
   );
 
-const ONLY_SAYS = /^(\S*\/)?(echo|logger|sleep|true)$/;
-const ON_FILES = /^(\S*\/)?(rm|rmdir|unlink|touch)$/;
+const ONLY_SAYS = /^((\/usr)?\/bin\/)?(echo|logger|sleep|true)$/;
+const ON_FILES = /^((\/usr)?\/bin\/)?(rm|rmdir|unlink|touch)$/;
 /** Any other path may lead to the kernel, as to an export in configfs. systemd shows no value of a variable. */
 const PLAIN_WORD = /^(-|\/(run|var|tmp|dev\/shm)\/(?!.*\.\.))/;
 
@@ -321,7 +321,7 @@ const PLAIN_WORD = /^(-|\/(run|var|tmp|dev\/shm)\/(?!.*\.\.))/;
 export const onlyTidies = ([program = "", ...words]: readonly string[]): boolean =>
   ONLY_SAYS.test(program) || (ON_FILES.test(program) && words.every((word) => PLAIN_WORD.test(word)));
 const tidies = (line: string): boolean => commandsIn(line, "Exec").some(onlyTidies);
-/** systemd could not set the process up, as for a missing user, or has not got that far. */
+/** systemd could not set the process up, as for a missing user, or has not got that far. A program may say so too. */
 const UNSPAWNED = / code=(\(null\) |exited ; status=2[0-4]\d\b)/;
 
 /** The lines of those commands whose failure matters. */
@@ -339,8 +339,14 @@ function cleanupOf(output: string): UnitState["cleanup"] {
   const isRefused =
     (property("Result", output) === "resources" && !wasUp) ||
     starts.some((line) => / code=exited /.test(line));
-  if (isRefused && starts.every((line) => UNSPAWNED.test(line))) return "done";
+  if (isRefused && [...starts, ...commands].every((line) => UNSPAWNED.test(line))) return "done";
   return commands.every((line) => / code=exited ; status=0\b/.test(line)) ? "done" : "undone";
+}
+
+/** The program that systemd may have been unable to execute, if that is all that the last start has done. */
+export function unexecutedIn(output: string): string | undefined {
+  const [line = "", ...more] = output.match(/^ExecStart\w*=.* code=(?!\(null\)).*/gm) ?? [];
+  return more.length === 0 ? / path=(\/\S+) .* code=exited ; status=203\b/.exec(line)?.[1] : undefined;
 }
 
 /** How a server answers the signal that stops it. */

@@ -354,6 +354,22 @@ test("G8: nor does CollectMode=, and a crash before it is not blamed on stopTime
   assert.equal((await driver.ask("stop")).value, null);
 });
 
+for (const [what, start, isFailed] of [
+  ["that exits with one of systemd's own codes", "/bin/sh -c 'exit 203'", true],
+  ["whose program is missing", "/usr/bin/missing", false],
+  ["whose user is missing", "/bin/true\nUser=missing", false],
+] as const)
+  test(`G8: the failed cleanup of a server ${what} ${isFailed ? "counts" : "does not count"}`, async (t) => {
+    const driver = await reserveLost(
+      t,
+      `[Service]\nType=notify\nExecStart=${start}\nExecStopPost=/bin/false\n`,
+    );
+    await driver.ask("start", { unit: "lost.service" });
+    assert.equal((await driver.ask("stop")).ok, !isFailed);
+    await machine.run(["systemctl", "reset-failed"]);
+    assert.equal((await driver.ask("stop")).value, null);
+  });
+
 test("G8: a unit may be masked while it runs, but not while it stops", async (t) => {
   const driver = await reserveLost(t, EXPORT);
   async function whileMasked(line: string, afterwards = "true"): Promise<unknown> {
