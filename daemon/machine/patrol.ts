@@ -188,6 +188,10 @@ export async function patrol(
     const reloadAfter = Math.max(0, (inherited?.holding.validUntil ?? 0) - bootNow());
     const resources = resourcesIn(wanted).flatMap(({ specs }) => specs);
     const hard = wanted.groups.flatMap(({ name, accepts }) => (accepts.includes("guard") ? [] : name));
+    const listed = wanted.groups.filter(
+      ({ guarded, members }) => guarded && members.some(({ type }) => type === "unit"),
+    );
+    thread.call("checkStartsOf", listed).catch(() => {}); // a new thread gets them again
     thread
       .call("reserve", reservationsOf(wanted, file.node), reloadAfter, resources, hard)
       .catch((error: unknown) => {

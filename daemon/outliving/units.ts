@@ -3,7 +3,7 @@ import { DEFAULTS } from "../../configuration/members.ts";
 import { impliesHardProofs } from "../../consensus/ledger/fencepolicy.ts";
 import type { UnitMember } from "../../consensus/ledger/spec.ts";
 import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
-import { hasOwnGuard } from "../../services/agents/reserved.ts";
+import { isOfAnother } from "../../services/agents/reserved.ts";
 import { isScript, ownStartOf } from "../../services/agents/resources/kinds.ts";
 import { lsbProgram } from "../../services/agents/resources/lsb.ts";
 import type { UnitState } from "../../services/agents/unit.ts";
@@ -25,7 +25,7 @@ export function stopCommandFault(group: GroupSpec, unit: string, state: UnitStat
   if (left !== undefined)
     return `${unit} starts ${left} and does not stop it; give that PartOf=${unit}, or make it a member`;
   const job = state.furtherJobs?.find(
-    (other) => !unitsOf({ groups: [group] }).includes(other) && !hasOwnGuard(other),
+    (other) => !unitsOf({ groups: [group] }).includes(other) && !isOfAnother(other, unit),
   );
   if (job?.includes(`@${CONNECTION}.`))
     return (

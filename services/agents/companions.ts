@@ -15,7 +15,7 @@ import {
 } from "./delegation/unleased.ts";
 import { callsOfStart, startersOf, unitsWrappedByUnit } from "./delegation/wrappedunits.ts";
 import { type Reached, walkFrom } from "./reach.ts";
-import { hasOwnGuard } from "./reserved.ts";
+import { hasOwnGuard, isOfAnother } from "./reserved.ts";
 import { comesBack, containerStepsAmong } from "./unguarded.ts";
 import { plainStates, type UnitState, unitStates } from "./unit.ts";
 import { CONNECTION, startsAtBoot } from "./unitstate.ts";
@@ -75,9 +75,11 @@ async function withTexts(state: UnitState): Promise<Reached> {
 /** Asks systemd once for each step of the longest walk, however many members there are. */
 async function reachOf(members: ReadonlyMap<string, UnitState>) {
   const guarded = new Set([...members.values()].flatMap(({ names, parts }) => [...names, ...parts.keys()]));
-  const isGuarded = (unit: string): boolean => guarded.has(unit) || hasOwnGuard(unit);
+  const isGuardedFor = (member: string) => (unit: string) => guarded.has(unit) || isOfAnother(unit, member);
   for (const known = new Map<string, Reached | null>(); ;) {
-    const walks = new Map([...members].map(([unit, state]) => [unit, walkFrom(state, known, isGuarded)]));
+    const walks = new Map(
+      [...members].map(([unit, state]) => [unit, walkFrom(state, known, isGuardedFor(unit))]),
+    );
     const unknown = [...new Set([...walks.values()].flatMap(({ unknown }) => unknown))];
     if (unknown.length === 0) return walks;
     const states = await plainStates(unknown);

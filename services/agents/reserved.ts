@@ -328,9 +328,17 @@ const hasTimes = (unit: string): boolean =>
 export const isReserved = (unit: string): boolean =>
   FOLDERS.some((folder) => existsSync(fileIn(folder, unit)));
 
-/** A drop-in that only blocks a unit does not make it a member. */
-export const hasOwnGuard = (unit: string): boolean =>
-  FOLDERS.some((folder) => readText(fileIn(folder, unit))?.includes("\nEnvironmentFile="));
+/** Tells whose the unit is. A drop-in that only blocks a unit does not make it a member. */
+const ownerMarkOf = (unit: string): string | undefined =>
+  FOLDERS.flatMap(
+    (folder) => /^EnvironmentFile=.*/m.exec(readText(fileIn(folder, unit)) ?? "")?.[0] ?? [],
+  )[0];
+
+export const hasOwnGuard = (unit: string): boolean => ownerMarkOf(unit) !== undefined;
+
+/** Of a unit that is no part of `member`. One that has been keeps its permit for a while, and gets no guard. */
+export const isOfAnother = (unit: string, member: string): boolean =>
+  ![undefined, ownerMarkOf(member)].includes(ownerMarkOf(unit));
 
 export const needsPermit = (unit: string): boolean =>
   FOLDERS.some((folder) => /^ConditionPathExists\w*=\//m.test(readText(fileIn(folder, unit)) ?? ""));

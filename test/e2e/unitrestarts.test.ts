@@ -97,6 +97,27 @@ test("a unit that is stopped and started under maintenance runs on, and ends wit
   await machine.tryRun(["systemctl", "kill", "--kill-whom=main", "--signal=CONT", "leaseholdd"]);
 });
 
+test("G8: a restart in place refuses a unit whose part has lost its PartOf=", async () => {
+  const server = "[Service]\nExecStart=/bin/sleep 1000\n";
+  await machine.write("/etc/systemd/system/shop.service", `[Unit]\nWants=worker.service\n${server}`);
+  await machine.write("/etc/systemd/system/worker.service", `[Unit]\nPartOf=shop.service\n${server}`);
+  await machine.write("/run/next.yaml", `${CLUSTER}  - {name: shop, members: [{unit: shop.service}]}\n`);
+  await sh("systemctl daemon-reload; leasehold apply -f /run/next.yaml");
+  await until("its start", 60_000, 300, async () => (await sh("leasehold status")).match(/shop.*running/));
+  await sh(`sed -i /PartOf/d /etc/systemd/system/worker.service; systemctl daemon-reload
+    systemctl kill --signal=KILL shop`);
+  await until(
+    "the refusal",
+    60_000,
+    300,
+    async () =>
+      /shop.service starts worker.service.*cannot run on this node/.test(
+        await sh("journalctl -u leaseholdd -o cat"),
+      ) || null,
+  );
+  assert.equal((await sh("systemctl show --value -p MainPID shop worker")).replace(/\s/g, ""), "00");
+});
+
 test("a stop of the daemon cancels a start job that systemd holds back for that stop", async () => {
   await machine.write(
     "/etc/systemd/system/slow.service",

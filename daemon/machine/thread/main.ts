@@ -14,7 +14,6 @@ import { ProvisionalAddresses } from "../../../network/provisional.ts";
 import { Upkeep } from "../../../network/upkeep/upkeep.ts";
 import { activatorsOf } from "../../../services/agents/activators.ts";
 import { createCheckRunner } from "../../../services/agents/checkrunner.ts";
-import { unitStatesWithMounts } from "../../../services/agents/storage/unitmounts.ts";
 import { createRunner } from "../../../services/runner.ts";
 import type { HolderEvent } from "../../../services/types.ts";
 import { openPolledInterfaces } from "../../interfaces/threadside.ts";
@@ -23,6 +22,7 @@ import { serviceOf } from "../names.ts";
 import { readRecord, recordIn } from "../ownedaddresses.ts";
 import type { FromMachine, MachineCalls, MachineSettings, ToMachine } from "./protocol.ts";
 import { Signals } from "./signals.ts";
+import { StartChecks } from "./startchecks.ts";
 
 const port = parentPort as MessagePort;
 const events: HolderEvent[] = [];
@@ -60,6 +60,7 @@ function open(
     runtimeDirectory: runtime,
     onTrouble: (text) => log("warn", text),
   });
+  const startChecks = new StartChecks();
   const runner = createRunner({
     node,
     runtimeDirectory: runtime,
@@ -71,6 +72,7 @@ function open(
       log("warn", `${service}: ${text}`, { service });
       feed({ type: "service-trouble", ...serviceOf(service), text });
     },
+    beforeUnitStart: (service, unit) => startChecks.require(service, unit),
     onMounts: (mounts) => feed({ type: "mounts", mounts }),
     now: bootNow,
   });
@@ -142,7 +144,8 @@ function open(
     poll: polled.poll,
     orderPort: () => order.port,
     reorder: order.came,
-    unitStates: unitStatesWithMounts,
+    unitStates: (units) => startChecks.unitStates(units),
+    checkStartsOf: (groups) => startChecks.follow(groups),
     activatorsOf,
     startedUnits: runner.startedUnits,
     keepStartedUnits: runner.keepStartedUnits,

@@ -1,5 +1,6 @@
 /** What crosses between the engine and the machine thread. All of it is plain data. */
 
+import type { GroupSpec } from "../../../consensus/ledger/types.ts";
 import type { MacTakeover, Neighbour, NetworkInterface } from "../../../network/port.ts";
 import type { PollingReport } from "../../../network/standby/types.ts";
 import type { activatorsOf } from "../../../services/agents/activators.ts";
@@ -43,6 +44,7 @@ export interface MachineCalls
   readonly poll: PolledInterfaces["poll"];
   readonly unitStates: typeof unitStates;
   readonly activatorsOf: typeof activatorsOf;
+  checkStartsOf(groups: readonly GroupSpec[]): void;
   startedUnits(): [string, string[]][];
   unleasedAmong(units: readonly string[]): Promise<string[]>;
   orderPort(): number;

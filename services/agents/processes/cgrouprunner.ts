@@ -49,6 +49,8 @@ export interface RunnerOptions {
   readonly onUnitsAsked?: (service: string, units: readonly string[]) => void;
   /** A unit that was awaited has not come back, and is about to be started. Throws to prevent that. */
   readonly beforeRestart?: (service: string) => void;
+  /** systemd has read the unit's files, and is about to start it. Rejects to prevent that. */
+  readonly beforeUnitStart?: (service: string, unit: string) => Promise<void>;
   /** The boot-time clock. */
   readonly now: () => Millis;
 }
@@ -133,6 +135,7 @@ export class CgroupRunner implements ServiceRunner {
     if (spec.type === "unit" && state !== null && left === null) {
       // After a reload the unit may be in another slice, and the guard needs the right cgroup.
       if (await this.#reservations.ensure(spec.unit, spec.name, state)) state = await this.#locate(spec);
+      await this.#options.beforeUnitStart?.(spec.name, spec.unit);
       if (state?.activeTargets?.length) await systemctl(["stop", "--", ...state.activeTargets]);
     }
     const cgroups = this.#places.cgroups(spec.name);

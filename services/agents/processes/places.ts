@@ -82,8 +82,13 @@ export class ServicePlaces {
     return this.#found.delete(name) || this.hasProcesses(name);
   }
 
-  recordUnit(name: string, place: UnitCgroup): void {
-    if (!this.#unitCgroups.has(name)) this.endings.begin(name);
+  /** A former part that still has a process stays, because the unit's own stop no longer reaches it (G8). */
+  recordUnit(name: string, found: UnitCgroup): void {
+    const before = this.#unitCgroups.get(name);
+    if (before === undefined) this.endings.begin(name);
+    const isLeft = ({ unit, cgroup }: UnitCgroup["parts"][number]): boolean =>
+      !found.parts.some((each) => each.unit === unit) && isPopulated(cgroup);
+    const place = { ...found, parts: [...found.parts, ...(before?.parts.filter(isLeft) ?? [])] };
     recordUnitCgroup(this.#runtimeDirectory, name, place);
     this.#unitCgroups.set(name, place);
     this.#unguarded.delete(name);

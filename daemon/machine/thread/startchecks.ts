@@ -1,0 +1,51 @@
+/**
+ * Each start of a listed unit refuses what `apply` would refuse (G8). A finding comes too late for that: a restart in
+ * place asks for no fitness, and a start may follow a reload of systemd at once.
+ */
+import type { GroupSpec } from "../../../consensus/ledger/types.ts";
+import { describeLaterUnleased } from "../../../services/agents/delegation/unleased.ts";
+import { groupOf } from "../../../services/agents/files.ts";
+import { unitStatesWithMounts } from "../../../services/agents/storage/unitmounts.ts";
+import { lastReload } from "../../../services/agents/systemctl.ts";
+import type { UnitState } from "../../../services/agents/unit.ts";
+import { sharedPoll } from "../../../services/agents/unitpoll.ts";
+import { wrongHere } from "../../../services/resources.ts";
+import { faultOfGuarded } from "../../outliving/guardedmembers.ts";
+import { unleasedWorkOf } from "../../outliving/unleased.ts";
+
+export class StartChecks {
+  #groups: ReadonlyMap<string, GroupSpec> = new Map();
+  /** By unit: the last answer, with the reload before its question. A takeover then asks systemd nothing more. */
+  readonly #seen = new Map<string, { readonly state: UnitState; readonly reload: number }>();
+  readonly #ask = sharedPoll((units) => this.unitStates(units), 0);
+
+  follow(groups: readonly GroupSpec[]): void {
+    this.#groups = new Map(groups.map((group) => [group.name, group]));
+  }
+
+  async unitStates(units: readonly string[]): Promise<Map<string, UnitState>> {
+    const reload = lastReload();
+    const states = await unitStatesWithMounts(units);
+    for (const [unit, state] of states) this.#seen.set(unit, { state, reload });
+    return states;
+  }
+
+  /** Throws a ResourceError that moves the group. */
+  async require(service: string, unit: string): Promise<void> {
+    const group = this.#groups.get(groupOf(service));
+    const member = group?.members.find(({ name }) => `${group.name}.${name}` === service);
+    if (group === undefined || member === undefined || !group.guarded?.includes(member.name)) return;
+    const { check: _, ...unchecked } = member;
+    const faultIn = async (state: UnitState): Promise<string | null> => {
+      const states = new Map([[unit, state]]);
+      const [work] = await unleasedWorkOf(group, unchecked, [states]);
+      return faultOfGuarded([group], group, unit, states) ?? (work ? describeLaterUnleased(work) : null);
+    };
+    const seen = this.#seen.get(unit);
+    // A script is mended without a reload, so only a new answer refuses.
+    if (seen?.reload === lastReload() && (await faultIn(seen.state)) === null) return;
+    const state = (await this.#ask([unit])).get(unit);
+    const fault = state === undefined ? null : await faultIn(state);
+    if (fault !== null) throw wrongHere(fault);
+  }
+}
