@@ -1,0 +1,231 @@
+/** A stop has failed if systemd has dropped one of its commands, or hides that one has failed (G8). */
+import assert from "node:assert/strict";
+import { type TestContext, test } from "node:test";
+import { EXPORT, prepare } from "./exports.ts";
+import { has, machine, newDriver, until } from "./machine.ts";
+
+const CLEANING = "[Service]\nExecStart=/bin/sleep 1000\nExecStopPost=/bin/sh -c ': > /run/closed'\n";
+const MASK = "ln -sf /dev/null lost.service";
+const PART = `[Unit]\nPartOf=top.service\n${EXPORT}`;
+const inUnits = (line: string) =>
+  machine.run(["sh", "-ec", `cd /etc/systemd/system; ${line}; systemctl daemon-reload`]);
+
+/** Installs the text as lost.service, and reserves that or the unit that wants it. */
+async function reserveLost(t: TestContext, text: string, unit = "lost.service") {
+  t.after(() => machine.tryRun(["sh", "-c", "systemctl stop lost; rm -f /etc/systemd/system/lost.service"]));
+  await machine.write("/etc/systemd/system/lost.service", text);
+  const top = "[Unit]\nWants=lost.service\nAfter=lost.service\n[Service]\nExecStart=/bin/sleep 1001\n";
+  await machine.write("/etc/systemd/system/top.service", top);
+  await prepare("systemctl daemon-reload");
+  const driver = newDriver();
+  await driver.ask("reserve", { unit, hard: true });
+  return driver;
+}
+
+const forgetLoss = () => machine.run(["sh", "-c", "rm /run/leasehold-test/@active-*-group.unit"]);
+
+for (const [what, text, change, unit = "lost.service"] of [
+  ["a masked unit", EXPORT, MASK],
+  ["a removed one that forks", EXPORT.replace("oneshot", "forking"), "rm lost.service"],
+  ["a rewritten one", EXPORT, "sed -i /ExecStop/d lost.service"],
+  ["a masked server", CLEANING, MASK],
+  ["one whose cleanup may fail", CLEANING.replace("Post=", "Post=-"), MASK],
+  ["one whose cleanup has become an rm", CLEANING, "sed -i 's,Post=.*,Post=/bin/rm -f /run/x,' lost.service"],
+  ["a masked part", PART, MASK, "top.service"],
+  ["a server that keeps its ExecStop=", `${CLEANING}ExecStop=/bin/true\n`, "sed -i /StopPost/d lost.service"],
+  [
+    "a unit that keeps another command",
+    `${EXPORT}\nExecStopPost=/bin/true\n`,
+    "sed -i /Stop=/d lost.service",
+  ],
+] as const)
+  test(`G8: the stop of ${what} has failed until an operator's word, also for the next daemon`, async (t) => {
+    const driver = await reserveLost(t, text, unit);
+    assert.equal((await driver.ask("start", { unit })).ok, true);
+    await inUnits(change);
+    assert.match(String((await driver.ask("stop")).value), /has lost its stop command.*forget group.unit/);
+    await inUnits("rm -f lost.service");
+    await machine.write("/etc/systemd/system/lost.service", text);
+    await machine.run(["pkill", "-KILL", "-f", "unitdriver"]);
+    const next = newDriver();
+    assert.deepEqual((await next.ask("running")).value, ["group.unit"]);
+    assert.equal((await next.ask("stop")).ok, false);
+    await forgetLoss();
+    assert.equal((await next.ask("stop")).ok, true);
+  });
+
+for (const [what, more, change] of [
+  ["is masked", "", MASK],
+  [
+    "loses its ExecStopPost=",
+    EXPORT.match(/ExecStop=.*/)![0].replace("=", "Post="),
+    "sed -i /Post=/d lost.service",
+  ],
+] as const)
+  test(`G8: so has that of a unit which ${what} during its start`, async (t) => {
+    const waits =
+      "ExecStart=/bin/sh -c ': > /run/begun; until rm /run/go; do sleep 0.1; done; rm /run/begun; false'";
+    const driver = await reserveLost(t, `${EXPORT}\n${waits}\n${more}\n`);
+    const started = driver.ask("start", { unit: "lost.service" });
+    await until("its start", () => has("/run/begun"));
+    await inUnits(change);
+    await machine.write("/run/go", "");
+    await started;
+    await machine.run(["systemctl", "reset-failed"]);
+    assert.match(String((await driver.ask("stop")).value), /has lost its stop command/);
+    await forgetLoss();
+    assert.equal((await driver.ask("stop")).ok, true);
+  });
+
+const excusing = (text: string, command: string, excused: string): string =>
+  `${text.replace(/(?<=ExecStop\w*=).*/, () => `/bin/sh -c '${command}'`)}SuccessExitStatus=${excused}\n`;
+
+for (const [what, text, change = "true"] of [
+  ["with 255", excusing(CLEANING, "exit 255", "143 255")],
+  ["by a signal", excusing(EXPORT, "kill -9 $$$$", "SIGKILL")],
+  ["after an edit", excusing(CLEANING, "exit 1", "2"), "echo SuccessExitStatus=1 >>lost.service"],
+] as const)
+  test(`G8: SuccessExitStatus= hides no stop command that fails ${what}`, async (t) => {
+    const driver = await reserveLost(t, text);
+    await driver.ask("start", { unit: "lost.service" });
+    await inUnits(change);
+    assert.match(String((await driver.ask("stop")).value), /SuccessExitStatus=.* hides.*forget group.unit/);
+    await forgetLoss();
+    assert.equal((await driver.ask("stop")).value, null);
+  });
+
+test("G8: nor does a reload that has erased the result while no daemon ran", async (t) => {
+  const driver = await reserveLost(t, excusing(CLEANING, "exit 1", "1"));
+  await driver.ask("start", { unit: "lost.service", deadline: 60_000 });
+  await machine.run(["pkill", "-KILL", "-f", "unitdriver"]);
+  await inUnits("systemctl stop lost");
+  const next = newDriver();
+  assert.deepEqual((await next.ask("running")).value, ["group.unit"]);
+  assert.match(String((await next.ask("stop")).value), /SuccessExitStatus=.* hides/);
+  await forgetLoss();
+  assert.equal((await next.ask("stop")).value, null);
+});
+
+test("G8: nor does CollectMode=, and a crash before it is not blamed on stopTimeout", async (t) => {
+  const failing = CLEANING.replace(/Post=.*/, "Post=/bin/false");
+  const driver = await reserveLost(t, `[Unit]\nCollectMode=inactive-or-failed\n${failing}`);
+  await driver.ask("start", { unit: "lost.service" });
+  await machine.run(["systemctl", "kill", "--kill-whom=main", "--signal=KILL", "lost"]);
+  assert.match(String((await driver.ask("stop")).value), /has failed .*write ExecStopPost=-COMMAND$/);
+  await machine.run(["systemctl", "reset-failed"]);
+  assert.equal((await driver.ask("stop")).value, null);
+});
+
+for (const [what, start, isFailed] of [
+  ["that exits with one of systemd's own codes", "/bin/sh -c 'exit 203'", true],
+  ["whose program is missing", "/usr/bin/missing", false],
+  ["whose user is missing", "/bin/true\nUser=missing", false],
+] as const)
+  test(`G8: the failed cleanup of a server ${what} ${isFailed ? "counts" : "does not count"}`, async (t) => {
+    const driver = await reserveLost(
+      t,
+      `[Service]\nType=notify\nExecStart=${start}\nExecStopPost=/bin/false\n`,
+    );
+    await driver.ask("start", { unit: "lost.service" });
+    assert.equal((await driver.ask("stop")).ok, !isFailed);
+    await machine.run(["systemctl", "reset-failed"]);
+    assert.equal((await driver.ask("stop")).value, null);
+  });
+
+test("G8: a unit may be masked while it runs, but not while it stops", async (t) => {
+  const driver = await reserveLost(t, EXPORT);
+  async function whileMasked(line: string, afterwards = "true"): Promise<unknown> {
+    await driver.ask("start", { unit: "lost.service" });
+    driver.troubles.length = 0;
+    await inUnits(`mv lost.service /run; ${MASK}`);
+    await until("the warning", () => driver.troubles.some((text) => text.includes("put that back")));
+    await inUnits(`${line}; mv /run/lost.service .`);
+    await machine.run(["sh", "-c", afterwards]);
+    return (await driver.ask("stop")).value;
+  }
+  assert.equal(await whileMasked("true"), null);
+  assert.equal(await whileMasked("true", "systemctl restart lost"), null);
+  assert.match(String(await whileMasked("systemctl stop lost")), /has lost its stop command/);
+  await forgetLoss();
+  assert.equal((await driver.ask("stop")).ok, true);
+});
+
+for (const [what, text, change] of [
+  ["a command that is replaced", CLEANING, "sed -i s/closed/shut/ lost.service"],
+  ["the loss of one that only logs", `${CLEANING}ExecStopPost=/bin/echo\n`, "sed -i /echo/d lost.service"],
+  [
+    "a SuccessExitStatus= that its command does not need",
+    CLEANING,
+    "echo SuccessExitStatus=1 >>lost.service",
+  ],
+  ["a typing error beside its commands", CLEANING, "echo ExecStart=/bin/true >>lost.service"],
+] as const)
+  test(`G8: a unit stops well after ${what}`, async (t) => {
+    const driver = await reserveLost(t, text);
+    await driver.ask("start", { unit: "lost.service" });
+    await inUnits(change);
+    assert.equal((await driver.ask("stop")).value, null);
+  });
+
+test("G8: so it does after an edit that systemd has not read", async (t) => {
+  const driver = await reserveLost(t, CLEANING);
+  await machine.run(["rm", "-f", "/run/closed"]);
+  await driver.ask("start", { unit: "lost.service" });
+  await machine.run(["sh", "-ec", "sed -i /StopPost/d /etc/systemd/system/lost.service; touch /run/systemd"]);
+  assert.equal((await driver.ask("stop")).value, null);
+  assert.ok(await has("/run/closed"));
+  const isKept = ["systemctl", "is-active", "leasehold-keeps@lost.service.target"];
+  await until("systemd to be free to unload it", async () => (await machine.tryRun(isKept)).status !== 0);
+});
+
+test("G8: a part that has lost its PartOf= is stopped all the same", async (t) => {
+  const driver = await reserveLost(t, PART, "top.service");
+  await driver.ask("start", { unit: "top.service" });
+  await inUnits("sed -i /PartOf/d lost.service");
+  assert.equal((await driver.ask("stop")).value, null);
+  assert.equal((await machine.tryRun(["systemctl", "is-active", "lost"])).stdout, "inactive\n");
+});
+
+const SLOW = CLEANING.replace(": >", "sleep 1; : >");
+
+test("G8: a cleanup whose failure does not matter is not killed at the deadline", async (t) => {
+  const driver = await reserveLost(t, SLOW.replace("Post=", "Post=-"));
+  await machine.run(["rm", "-f", "/run/closed"]);
+  await driver.ask("start", { unit: "lost.service", deadline: 5000 });
+  await until("the guard's report", () => driver.exits.length > 0);
+  assert.equal((await driver.ask("kill")).value, null);
+  assert.ok(await has("/run/closed"));
+});
+
+test("G8: nor is that of a part that has lost its PartOf=", async (t) => {
+  const driver = await reserveLost(t, `[Unit]\nPartOf=top.service\n${SLOW}`, "top.service");
+  await machine.run(["rm", "-f", "/run/closed"]);
+  await driver.ask("start", { unit: "top.service", deadline: 20_000 });
+  await inUnits("sed -i /PartOf/d lost.service");
+  await driver.ask("reserve", { unit: "top.service", hard: true });
+  await until("the guard's report", () => driver.exits.length > 0);
+  assert.equal((await driver.ask("kill")).value, null);
+  assert.ok(await has("/run/closed"));
+});
+
+test("G8: and a failure of that stop counts, also for the next daemon", async (t) => {
+  const driver = await reserveLost(t, PART.replace(/ExecStop=.*/, "ExecStop=/bin/false"), "top.service");
+  await driver.ask("start", { unit: "top.service" });
+  await inUnits("sed -i /PartOf/d lost.service");
+  assert.match(String((await driver.ask("stop")).value), /stop command of lost.service has failed/);
+  await machine.run(["pkill", "-KILL", "-f", "unitdriver"]);
+  const next = newDriver();
+  assert.deepEqual((await next.ask("running")).value, ["group.unit"]);
+  assert.equal((await next.ask("stop")).ok, false);
+  await machine.run(["systemctl", "reset-failed"]);
+  assert.equal((await next.ask("stop")).value, null);
+});
+
+test("G8: a part that has stopped in order may be removed", async (t) => {
+  const driver = await reserveLost(t, PART, "top.service");
+  await driver.ask("start", { unit: "top.service" });
+  await machine.run(["systemctl", "stop", "lost"]);
+  await until("its end to be seen", async () => !(await has("/run/leasehold-test/group.unit.stop-commands")));
+  await inUnits("rm lost.service; sed -i /lost/d top.service");
+  assert.equal((await driver.ask("stop")).value, null);
+});
