@@ -102,6 +102,7 @@ export interface Power extends Wishes {
 const TIMER_SLACK_MS = 20;
 const HELD_PAUSE_MS = 250;
 const RECORD_MS = 2000;
+const LOOK_MS = 3000;
 
 export function createPower(deps: PowerDeps): Power {
   const { document, journal, log, now } = deps;
@@ -259,6 +260,12 @@ export function createPower(deps: PowerDeps): Power {
           // The queries that follow would replace the reason.
           const trouble = isAccepted ? null : known.device.trouble();
           if (trouble) doubts.set(name, trouble);
+          // An agent waits for the machine, so its silence need not be the device's.
+          if (action === "on" && overdue && (await status(outlet, Math.min(timeout, LOOK_MS))) === "off")
+            doubts.set(
+              name,
+              `it answers, but still reads as off after ${timeout} ms; check the supply of ${node}`,
+            );
           return isAccepted;
         },
         async status(outlet, timeout, isGlance) {

@@ -312,6 +312,22 @@ test("the history says why a command has failed, also if the queries after it we
   );
 });
 
+test("a device that answers and leaves its machine off is not called silent", async (t) => {
+  const { state, pdu, boot } = await rack(t);
+  const { fencing } = boot();
+  await fencing.power(order, { by: "root", reason: "test" });
+  await pdu.behave({ type: "late", delay: 600_000 });
+  // On a busy machine, the query can be late too.
+  await until("the cause", 30_000, 20, async () => {
+    const { trouble } = await fencing.power(
+      { ...order, action: "on", isForced: true },
+      { by: "root", reason: "test" },
+    );
+    return /still reads as off.*supply of alpha/.test(trouble) || null;
+  });
+  assert.equal(state.isOn, false);
+});
+
 test("the history tells an order that is under way from one whose daemon has ended", async (t) => {
   const { pdu, boot } = await rack(t);
   await pdu.behave({ type: "dead" });
