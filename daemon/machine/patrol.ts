@@ -167,7 +167,19 @@ export async function patrol(
   thread.onRestart(reserved.repeat);
   const sought = followSoughtDisks(ledger, file.node, (ids) => thread.call("seekDisks", ids));
   thread.onRestart(sought.repeat);
+  let checkedBy: ClusterDocument | null = null;
+  // Not with the scans, which may lag behind a start that a new revision allows.
+  const checkStarts = (): void => {
+    checkedBy = document();
+    const listed = checkedBy.groups.filter(
+      ({ guarded, members }) => guarded && members.some(({ type }) => type === "unit"),
+    );
+    thread.call("checkStartsOf", listed).catch(() => {}); // a new thread gets them again
+  };
+  checkStarts();
+  thread.onRestart(checkStarts);
   const follow = (): void => {
+    if (checkedBy !== document()) checkStarts();
     // Before the probes, which wait for it.
     reserved.look();
     sought.look();
@@ -188,10 +200,6 @@ export async function patrol(
     const reloadAfter = Math.max(0, (inherited?.holding.validUntil ?? 0) - bootNow());
     const resources = resourcesIn(wanted).flatMap(({ specs }) => specs);
     const hard = wanted.groups.flatMap(({ name, accepts }) => (accepts.includes("guard") ? [] : name));
-    const listed = wanted.groups.filter(
-      ({ guarded, members }) => guarded && members.some(({ type }) => type === "unit"),
-    );
-    thread.call("checkStartsOf", listed).catch(() => {}); // a new thread gets them again
     thread
       .call("reserve", reservationsOf(wanted, file.node), reloadAfter, resources, hard)
       .catch((error: unknown) => {

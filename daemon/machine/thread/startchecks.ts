@@ -11,6 +11,7 @@ import type { UnitState } from "../../../services/agents/unit.ts";
 import { sharedPoll } from "../../../services/agents/unitpoll.ts";
 import { wrongHere } from "../../../services/resources.ts";
 import { faultOfGuarded } from "../../outliving/guardedmembers.ts";
+import { mountFault } from "../../outliving/mounts.ts";
 import { unleasedWorkOf } from "../../outliving/unleased.ts";
 
 export class StartChecks {
@@ -39,7 +40,10 @@ export class StartChecks {
     const faultIn = async (state: UnitState): Promise<string | null> => {
       const states = new Map([[unit, state]]);
       const [work] = await unleasedWorkOf(group, unchecked, [states]);
-      return faultOfGuarded([group], group, unit, states) ?? (work ? describeLaterUnleased(work) : null);
+      const mount = group.proofs === "hard" ? mountFault(group, unit, state) : null;
+      return (
+        mount ?? faultOfGuarded([group], group, unit, states) ?? (work ? describeLaterUnleased(work) : null)
+      );
     };
     const seen = this.#seen.get(unit);
     // A script is mended without a reload, so only a new answer refuses.
