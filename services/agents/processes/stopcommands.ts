@@ -22,6 +22,8 @@ interface Need {
   readonly startedAt: number;
   /** It was noted before its start. Until that, systemd shows how its last run has ended. */
   readonly isEarly?: boolean;
+  /** Without hard proofs, a status that the unit excuses is a success. */
+  readonly hasHardProofs?: boolean;
   /** `lacking`: it runs without some. `skipped`: it has ended so. `hidden`: one has failed, and the unit has not. */
   readonly phase: "whole" | "lacking" | Fault;
 }
@@ -34,7 +36,9 @@ const FAULTS = {
   },
   hidden: {
     shape: "hidden failure",
-    what: "has a stop command that did not show a success, which its SuccessExitStatus= or CollectMode= hides",
+    what:
+      "has a stop command that did not show a success, which its SuccessExitStatus= or CollectMode= hides " +
+      "(write a - before a command whose failure does not matter)",
   },
 };
 type Fault = keyof typeof FAULTS;
@@ -56,7 +60,9 @@ function needOf(state: UnitState, run: Runs[string] | undefined, hasHardProofs: 
   const of = run?.isProcessless || (isStarting && countIn(state, "cleanups") === 0) ? "stops" : "cleanups";
   const count = of === "stops" || isStarting || hasHardProofs ? countIn(state, of) : 0;
   const { startedAt } = state;
-  return count > 0 ? { of, count, startedAt, isEarly: !runs(state), phase: "whole" } : undefined;
+  return count > 0
+    ? { of, count, startedAt, isEarly: !runs(state), hasHardProofs, phase: "whole" }
+    : undefined;
 }
 
 /** What a new state makes of a need. Undefined once the unit has ended by its commands. */
@@ -67,7 +73,8 @@ function judged(need: Need, state: UnitState): Need | undefined {
   if (!runs(state) && state.active !== "deactivating" && !state.busy) {
     if (!isWhole || !wasWhole) return { ...need, phase: "skipped" };
     const hasRun = !need.isEarly || state.startedAt !== need.startedAt;
-    if (hasRun && state.hasHiddenFailure && state.active !== "failed") return { ...need, phase: "hidden" };
+    if (hasRun && need.hasHardProofs && state.hasHiddenFailure && state.active !== "failed")
+      return { ...need, phase: "hidden" };
     return state.active === "failed" && (state.hasBrokenStop || state.cleanup === "undone")
       ? need
       : undefined;

@@ -94,7 +94,14 @@ for (const [what, text, change = "true"] of [
     assert.equal((await driver.ask("stop")).value, null);
   });
 
-test("G8: nor does a reload that has erased the result while no daemon ran", async (t) => {
+test("G8: without hard proofs, that setting is believed", async (t) => {
+  const driver = await reserveLost(t, excusing(EXPORT, "exit 1", "1"));
+  await driver.ask("reserve", { unit: "lost.service" });
+  await driver.ask("start", { unit: "lost.service" });
+  assert.equal((await driver.ask("stop")).value, null);
+});
+
+test("G8: a hidden failure outlasts a reload that has erased the result while no daemon ran", async (t) => {
   const driver = await reserveLost(t, excusing(CLEANING, "exit 1", "1"));
   await driver.ask("start", { unit: "lost.service", deadline: 60_000 });
   await machine.run(["pkill", "-KILL", "-f", "unitdriver"]);
@@ -106,7 +113,7 @@ test("G8: nor does a reload that has erased the result while no daemon ran", asy
   assert.equal((await next.ask("stop")).value, null);
 });
 
-test("G8: nor does CollectMode=, and a crash before it is not blamed on stopTimeout", async (t) => {
+test("G8: CollectMode= hides none either, and a crash before it is not blamed on stopTimeout", async (t) => {
   const failing = CLEANING.replace(/Post=.*/, "Post=/bin/false");
   const driver = await reserveLost(t, `[Unit]\nCollectMode=inactive-or-failed\n${failing}`);
   await driver.ask("start", { unit: "lost.service" });
