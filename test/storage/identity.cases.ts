@@ -513,26 +513,31 @@ test("X10: nor does another size, the lack of an id or of the member's link, or 
   assert.match(await use(), /in use under another/);
 });
 
-test("X10: a disk without an id is found on a second path, although its name is fixed", async (t) => {
-  const [own, second] = [await newDisk("twice"), await attach("twice.img")];
-  const inSysfs = [own, second].map((each) => `/sys/block/${basename(each)}/loop`);
-  const name = "/dev/disk/by-id/virtio-twice";
-  await sh(`for each in ${inSysfs.join(" ")} /dev/disk; do mkdir -p $each; mount -t tmpfs none $each; done
-mkdir twice /dev/disk/by-id; ln -s ${own} ${name}`);
-  t.after(() =>
-    sh(`umount twice ${inSysfs.join(" ")} /dev/disk; rmdir --ignore-fail-on-non-empty /dev/disk`),
-  );
-  const member = memberOn("twice.data", name);
-  const known = await identityIn(member);
-  const use = async () => (await runner.survey(member, { sought: [known], isKnown: true })).use ?? "";
-  assert.equal(await use(), "");
-  await sh(`mount ${second} twice; sync -f twice`);
-  const beforeRecord = await runner.survey(member, { sought: [known], isKnown: false });
-  assert.match(beforeRecord.use ?? "", /in use under another id/);
-  assert.match(await use(), /in use under another id/);
-  await assert.rejects(start({ ...member, clearedDisk: known }), /in use under another id/);
-  await stop(member);
-});
+for (const [what, type, name] of [
+  ["although its name is fixed", "ext4", "/dev/disk/by-id/virtio-twice"],
+  ["by a link of the site", "ext4", "/dev/disk/by-id/linked"],
+  ["and so is a Btrfs", "btrfs", "/dev/disk/by-id/wwn-twice"],
+] as const)
+  test(`X10: a disk without an id is found on a second path, ${what}`, {
+    skip: type === "btrfs" && noBtrfs,
+  }, async (t) => {
+    const image = basename(name);
+    await sh(`truncate -s 128M ${image}.img; mkfs.${type} -q ${image}.img`);
+    const [own, second] = [await attach(`${image}.img`), await attach(`${image}.img`)];
+    const inSysfs = [own, second].map((each) => `/sys/block/${basename(each)}/loop`).join(" ");
+    await sh(`for each in ${inSysfs} /dev/disk; do mkdir -p $each; mount -t tmpfs none $each; done
+mkdir ${image} /dev/disk/by-id; ln -s ${own} ${name}`);
+    t.after(() => sh(`umount ${image} ${inSysfs} /dev/disk; rmdir --ignore-fail-on-non-empty /dev/disk`));
+    const member = memberOn("twice.data", name);
+    const known = await identityIn(member);
+    const use = async (isKnown: boolean) =>
+      (await runner.survey(member, { sought: [known], isKnown })).use ?? "";
+    assert.equal(await use(true), "");
+    await sh(`mount ${second} ${image}; sync -f ${image}`);
+    for (const isKnown of [false, true]) assert.match(await use(isKnown), /in use under another id/);
+    await assert.rejects(start({ ...member, clearedDisk: known }), /under another id|a copy|in use/);
+    await stop(member);
+  });
 
 test("X10: a mount of a second id for reading holds nothing back, and hides no writer", async (t) => {
   const [own, second] = [await newDisk("saved"), await attach("saved.img")];

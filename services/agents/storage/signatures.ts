@@ -163,8 +163,9 @@ export async function devicesWith(fileSystem: string, mayBeIt: (number: string) 
 /** By the device, its medium and the file system that it lacks. A takeover would otherwise read the system's disk. */
 const unrelated = new Set<string>();
 
-/** Whether udev has found another file system on the device. That answers for one that is slow or dead now. */
+/** Whether the device is known to have another file system. That answers for one that is slow, dead or barred now. */
 export function hadAnother(number: string, fileSystem: string): boolean {
+  if (listMounts().some((mount) => mount.at === "/" && devicesOf(mount).includes(number))) return true;
   const [, uuid] = /^E:ID_FS_UUID=(.+)/m.exec(textOf(`/run/udev/data/b${number}`)) ?? [];
   return unrelated.has(keyOf(number, fileSystem)) || (uuid !== undefined && !fileSystem.endsWith(` ${uuid}`));
 }
@@ -178,10 +179,14 @@ export async function mountedDevicesWith(
   mayBeIt: (number: string) => boolean,
 ): Promise<Disk[]> {
   const type = fileSystem.replace(/ .*/, "").replace(/^ext[23]$/, "ext4");
-  const names = ["/proc/fs", "/sys/fs"].flatMap((top) => namesIn(`${top}/${type}`));
+  const folders =
+    type === "btrfs"
+      ? namesIn("/sys/fs/btrfs").map((uuid) => `/sys/fs/btrfs/${uuid}/devices`)
+      : [`/proc/fs/${type}`, `/sys/fs/${type}`];
+  const names = folders.flatMap(namesIn);
   const mounted = [
     ...names.map((name) => attribute(`/sys/class/block/${name}/dev`)),
-    ...listMounts().flatMap((mount) => (mount.type === type ? mount.number : [])),
+    ...listMounts().flatMap((mount) => (mount.type === type ? devicesOf(mount) : [])),
     // A container may lack /sys/fs, and /proc/fs lists no device of an XFS.
     ...(type === "xfs" && namesIn("/proc/fs/xfs").length > 0 && !existsSync("/sys/fs/xfs")
       ? allDevices()

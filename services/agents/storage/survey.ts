@@ -151,7 +151,7 @@ async function survey(
   const lacksAgent = missingAgent(spec) !== null;
   const twins: [Named, Disk[]][] = [];
   for (const known of sought) {
-    const found = await possibleTwinsOf({ known, name });
+    const found = await possibleTwinsOf(known);
     if (found.length > 0) twins.push([{ known, name }, found]);
   }
   const at = mountOf(spec)?.at ?? "";

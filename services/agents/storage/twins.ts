@@ -3,11 +3,12 @@ import { type DiskIdentity, FIXED_NAME, lacksMount, mountedNameOf } from "../../
 import type { Resource, ResourceSpec } from "../../port.ts";
 import { PHRASES, ResourceError } from "../../resources.ts";
 import type { Operation } from "../resources/agent.ts";
-import { type Disk, knownDisk } from "./disks.ts";
+import { type Disk, findSource } from "./disks.ts";
 import { usersOfBlocks } from "./diskusers.ts";
 import { identityOf } from "./identity.ts";
 import { namesIn } from "./kernelfiles.ts";
 import { attribute, devicesWithin, extentOf, extentOfMedium, mediumOf, overlap } from "./media.ts";
+import { isBtrfs } from "./parts.ts";
 import { hadAnother, mountedDevicesWith } from "./signatures.ts";
 import { mountsOver, nameUsers, type User, writersOf } from "./users.ts";
 
@@ -19,14 +20,11 @@ export interface Named {
   readonly name: string;
 }
 
-/** Without an id, a name that no copy takes over stands for one. Any other is ambiguous beside a twin. */
-function originalOf({ known: { medium }, name }: Named): Disk | undefined {
-  if (medium !== "") return devicesWithin(extentOfMedium(medium))[0];
-  return (FIXED_NAME.test(name) && knownDisk(name)) || undefined;
-}
+const deviceOf = ({ medium }: DiskIdentity): Disk | undefined => devicesWithin(extentOfMedium(medium))[0];
 
 /** One device for each other id that has the size of the disk. It reads none. */
-function alikeWithOtherId(known: DiskIdentity, own: Disk | undefined): Disk[] {
+function alikeWithOtherId(known: DiskIdentity): Disk[] {
+  const own = deviceOf(known);
   const isAlike = (number: string): boolean => own !== undefined && sizeOf(number) === sizeOf(own.number);
   const media = namesIn("/sys/dev/block").flatMap((number) =>
     isAlike(number) ? mediumOf(extentOf(number)) : [],
@@ -37,15 +35,14 @@ function alikeWithOtherId(known: DiskIdentity, own: Disk | undefined): Disk[] {
 }
 
 /** Those that are mounted count whatever their size, because a path may not have seen the disk grow. */
-export async function possibleTwinsOf(disk: Named): Promise<Disk[]> {
-  const [{ known }, own] = [disk, originalOf(disk)];
+export async function possibleTwinsOf(known: DiskIdentity): Promise<Disk[]> {
   const hasId = known.medium.startsWith("wwid ");
-  if (!hasId && (known.medium !== "" || own === undefined)) return [];
-  const extent = hasId ? extentOfMedium(known.medium) : extentOf(own!.number);
+  if (known.fileSystem === "" || (!hasId && known.medium !== "")) return [];
   // A logical volume has its id by every path, so one with another is a snapshot.
   const mayBeIt = (number: string): boolean =>
-    !overlap(extentOf(number), extent) && !extentOf(number)[0]!.startsWith("mapped ");
-  const alike = hasId ? alikeWithOtherId(known, own) : [];
+    !(hasId && overlap(extentOf(number), extentOfMedium(known.medium))) &&
+    !extentOf(number)[0]!.startsWith("mapped ");
+  const alike = hasId ? alikeWithOtherId(known) : [];
   const mounted = await mountedDevicesWith(known.fileSystem, mayBeIt);
   return [...alike, ...mounted.filter(({ number }) => !alike.some((each) => each.number === number))];
 }
@@ -67,16 +64,27 @@ export async function useByTwin(
 ): Promise<string | null> {
   const read = (disk: Disk) =>
     identityOf({ disk, image: null }, operation.run, { isMounted: true }).catch(() => null);
-  for (const twin of twins) {
+  if (twins.length === 0) return null;
+  const hasId = known.medium !== "";
+  const meant = hasId ? deviceOf(known) : (await findSource(name, operation.run)).disk;
+  const others = twins.filter(({ number }) => !meant || !overlap(extentOf(number), extentOf(meant.number)));
+  // The member's own probe finds a Btrfs that is mounted by its name, and the search a disk whose name is missing.
+  if (!hasId && (!meant || (isBtrfs(known.fileSystem) && others.length < twins.length))) return null;
+  // Any other name may mean a snapshot, and the twin be the disk itself.
+  const original = hasId || FIXED_NAME.test(name) ? meant : null;
+  for (const twin of others) {
     const users = await usersOfTwin(twin, at, operation);
     if (users.length === 0) continue;
     const other = await read(twin);
     if (other === null && !hadAnother(twin.number, known.fileSystem))
       throw new Error(`${twin.path} is in use and cannot be read, so it may be its disk under another id`);
-    if (!other?.mounts || other.fileSystem !== known.fileSystem) continue;
-    const original = originalOf({ known, name });
+    if (other?.fileSystem !== known.fileSystem) continue;
     const own = original && (await read(original));
-    if (own ? own.mounts === other.mounts : !lacksMount({ ...other, medium: known.medium }, known))
+    // Its writer may have changed the superblock between two reads.
+    const isSame = own
+      ? own.mounts === other.mounts || own.mounts === (await read(twin))?.mounts
+      : !lacksMount({ ...other, medium: known.medium }, known);
+    if (isSame)
       return (
         `its disk may be in use under another id, as ${twin.path}, by ${nameUsers(users)}. ` +
         "If that is a snapshot, which does not differ from it yet, mount it read-only"
@@ -93,7 +101,13 @@ export async function requireNoTwin(
 ): Promise<void> {
   if (!resource.clearedDisk || disk === null) return;
   const named = { known: resource.clearedDisk, name: mountedNameOf(resource) };
-  const isOther = ({ number }: Disk): boolean => !overlap(extentOf(number), extentOf(disk.number));
-  const use = await useByTwin(named, (await possibleTwinsOf(named)).filter(isOther), at, operation);
+  const isOwn = ({ number }: Disk): boolean => overlap(extentOf(number), extentOf(disk.number));
+  const twins = await possibleTwinsOf(named.known);
+  const use = await useByTwin(
+    named,
+    named.known.medium ? twins.filter((each) => !isOwn(each)) : twins,
+    at,
+    operation,
+  );
   if (use !== null) throw new ResourceError(`it ${PHRASES["found-active"]}: ${use}`, "found-active");
 }
