@@ -5,7 +5,12 @@ import { fieldName, inOrder, type Problem, type Source } from "../../configurati
 import { ANYTHING, allowedTo } from "../../consensus/ledger/allowances.ts";
 import { impliesHardProofs } from "../../consensus/ledger/fencepolicy.ts";
 import { shapeOf } from "../../consensus/ledger/resources.ts";
-import type { ClusterDocument, GroupSpec, MemberSpec } from "../../consensus/ledger/types.ts";
+import {
+  addressesOf,
+  type ClusterDocument,
+  type GroupSpec,
+  type MemberSpec,
+} from "../../consensus/ledger/types.ts";
 import { bootDoubtOf } from "../../services/agents/delegation/bootguests.ts";
 import {
   describeUnended,
@@ -53,6 +58,14 @@ function faultOf(group: GroupSpec, member: MemberSpec, states: UnitStates): stri
     return containerFault(group, containerStepsAmong([member.command.join(" ")]));
   const state = member.type === "unit" ? states.get(member.unit) : undefined;
   return state === undefined ? null : (stopFaultOf(group, member, states) ?? delegationFault(group, state));
+}
+
+/** The agent puts the address into the machine's own routes. At a lost lease, Linux deletes those with it (X2). */
+function sourceFault(group: GroupSpec, member: MemberSpec): string | null {
+  if (member.type !== "resource" || !member.subject.endsWith(":IPsrcaddr")) return null;
+  return addressesOf(group).some(({ ip }) => ip === member.parameters.ipaddress)
+    ? "with IPsrcaddr, a node that loses its lease loses its own routes too; give the address source: true in its place"
+    : null;
 }
 
 type Fault = typeof faultOf;
@@ -153,6 +166,9 @@ export async function withOutlivingChecks(
       const option = optionFault(member);
       if (option !== null && !force && !wasSame((_, old) => optionFault(old)))
         refuse(`${member.name}: ${option}`);
+      const routes = sourceFault(group, member);
+      if (routes !== null && wasSame(sourceFault)) warnings.push(`group ${group.name}: ${routes}`);
+      else if (routes !== null) refuse(`${member.name}: ${routes}`);
       const state = member.type === "unit" ? states.get(member.unit) : undefined;
       const cut = state && member.type === "unit" && !isInForce && describeCutStop(member, state);
       if (cut) warnings.push(`group ${group.name}: ${cut}`);

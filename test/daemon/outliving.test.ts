@@ -575,3 +575,18 @@ test("G14: a new unit that hands work to a user's systemd or to at needs --force
   ])
     assert.equal(await saidOf(call), "", call);
 });
+
+test("IPsrcaddr is refused for an address member, and gets a warning where it is in force", async () => {
+  const check = (ip: string, isInForce = false) => {
+    const yaml = yamlWith(`{address: 10.0.0.104/24}, {ocf: IPsrcaddr, params: {ipaddress: ${ip}}}`);
+    return withOutlivingChecks(
+      verdictOf(yaml),
+      parseYaml("c.yaml", yaml),
+      isInForce ? documentOf(yaml) : null,
+    );
+  };
+  assert.match(JSON.stringify(await check("10.0.0.104")), /"ok":false.*source: true in its place/);
+  const kept = await check("10.0.0.104", true);
+  assert.match(kept.ok ? kept.warnings.join() : "", /loses its own routes/);
+  assert.ok((await check("10.0.0.105")).ok);
+});
