@@ -40,6 +40,17 @@ const OF_SYSTEMD = new RegExp(
 const PREPARES = /^\S*podman ((volume|network) create|(image )?pull|build) /;
 const ENDS_MACHINE = /^(reboot|soft-reboot|poweroff|halt|kexec|emergency|rescue)\.target$/;
 
+const isHarmless = (unit: string): boolean =>
+  PASSIVE.test(unit) || ENDS_MACHINE.test(unit) || isOfBoot(unit) || OF_SYSTEMD.test(unit);
+
+/** Whether it and its parts, all of them services, bring up only each other, places, and what is harmless by name. */
+export function isSelfContained(member: UnitState): boolean {
+  const own = [...member.names, ...member.parts.keys()];
+  return [member, ...member.parts.values()]
+    .flatMap(({ brings = {} }) => Object.values<readonly string[]>(brings).flat())
+    .every((unit) => own.includes(unit) || PLACES.test(unit) || isHarmless(unit));
+}
+
 /** What `from` starts, and when, if it begins at `time` itself. */
 function stepsFrom(from: Reached, time: Time, isPart: boolean): (readonly [string, Time])[] {
   const { needs = [], fires = [], onSuccess = [], onFailure = [] } = from.brings ?? {};
@@ -109,9 +120,7 @@ export function walkFrom(
   const follow = (from: Reached, time: Time, first?: string): void => {
     for (const [unit, when] of stepsFrom(from, time, first === undefined)) {
       const key = `${unit} ${when} ${first}`;
-      const isHarmless =
-        PASSIVE.test(unit) || ENDS_MACHINE.test(unit) || isOfBoot(unit) || OF_SYSTEMD.test(unit);
-      if (!isHarmless && !seen.has(key)) steps.push({ unit, time: when, from, first: first || unit });
+      if (!isHarmless(unit) && !seen.has(key)) steps.push({ unit, time: when, from, first: first || unit });
       seen.add(key);
     }
   };

@@ -2,13 +2,13 @@
  * Runs a systemd unit as a service. systemd starts and stops it, and a service guard enforces the deadline as
  * for a command. Only Leasehold can start it (`reserved.ts`).
  */
-import { existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis } from "../../consensus/core/types.ts";
 import { LeaseholdError, messageOf } from "../../errors.ts";
 import { UNIT_STOP_FACTOR } from "../port.ts";
 import { cgroupMount, isPopulated } from "./cgroup.ts";
+import { hasRunNothing, noteOwnStart } from "./emptyruns.ts";
 import { HeldBackJobs } from "./heldback.ts";
 import { noteRunning, strayNoteOf, strayServerOf } from "./pidfiles.ts";
 import { hasSystemd, systemctl } from "./systemctl.ts";
@@ -26,7 +26,6 @@ import {
   stateOf,
   steadyPartsOf,
   type UnitState,
-  unexecutedIn,
 } from "./unitstate.ts";
 
 export type { UnitState } from "./unitstate.ts";
@@ -34,7 +33,6 @@ export type { UnitState } from "./unitstate.ts";
 /** A reload is slow, because it runs every generator of the machine. */
 const RELOAD_MS = 90_000;
 const POLL_PAUSE_MS = 100;
-const OF_SYSTEM = /^\/(usr|s?bin|lib|etc|opt)\//;
 
 const heldBack = new HeldBackJobs({
   states: (units) => unitStates(units),
@@ -71,10 +69,7 @@ export async function unitStates(units: readonly string[]): Promise<Map<string, 
   const root = property("ControlGroup", output.get(ROOT_SLICE) ?? "");
   const state = (unit: string, text: string, own: ReadonlyMap<string, UnitState>): UnitState => {
     const said = stateOf(unit, text, mount, root, own);
-    const program = said.cleanup === "undone" ? unexecutedIn(text) : undefined;
-    // Its cleanup had nothing to end. A look at a path on a shared disk could hang.
-    const isMissing = program !== undefined && OF_SYSTEM.test(program) && !existsSync(program);
-    const shown: UnitState = isMissing ? { ...said, cleanup: "done" } : said;
+    const shown: UnitState = said.cleanup && hasRunNothing(unit, said) ? { ...said, cleanup: "done" } : said;
     noteRunning(unit, shown);
     // A start job may be waiting, which the reservation will skip.
     return isOver({ ...shown, busy: false }) ? { ...shown, strayPid: strayServerOf(unit, shown) } : shown;
@@ -149,11 +144,17 @@ export async function reloadSystemd(): Promise<void> {
 /** Resolves once the unit is active. Throws LeaseholdError "service" with systemd's message. */
 export async function startUnit(unit: string, timeout: Millis): Promise<UnitState> {
   await systemctl(["reset-failed", "--", unit]).catch(() => {}); // it had not failed
-  const overdueAt = monotonicNow() + timeout - POLL_PAUSE_MS;
-  await heldBack.during("start", [unit], systemctl(["start", "--", unit], timeout)).catch(async (error) => {
-    throw (await causeInParts(unit, timeout, monotonicNow() >= overdueAt)) ?? error;
+  const from = monotonicNow();
+  const error = await heldBack.during("start", [unit], systemctl(["start", "--", unit], timeout)).then(
+    () => null,
+    (error: unknown) => error,
+  );
+  const to = monotonicNow();
+  const state = await unitState(unit).catch((unanswered: unknown) => {
+    throw error ?? unanswered;
   });
-  const state = await unitState(unit);
+  noteOwnStart([unit, ...state.parts.keys()], from, to);
+  if (error !== null) throw causeInParts(unit, state, timeout, to >= from + timeout - POLL_PAUSE_MS) ?? error;
   const why = whyEnded(state);
   if (state.active === "active" && why === null) return state;
   throw new LeaseholdError(
@@ -163,12 +164,12 @@ export async function startUnit(unit: string, timeout: Millis): Promise<UnitStat
 }
 
 /** systemd's own message names neither the part nor the setting. */
-async function causeInParts(
+function causeInParts(
   unit: string,
+  { parts, requires = [], active }: UnitState,
   timeout: Millis,
   isOverdue: boolean,
-): Promise<LeaseholdError | null> {
-  const { parts = [], requires = [], active } = (await unitState(unit).catch(() => null)) ?? {};
+): LeaseholdError | null {
   const isCause = ([name, part]: [string, UnitState]): boolean =>
     isOverdue
       ? part.active === "activating" && !part.isOnDemand

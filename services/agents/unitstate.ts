@@ -3,6 +3,8 @@ import { join } from "node:path";
 import type { BootDoubt } from "./delegation/bootguests.ts";
 import type { Unleased } from "./delegation/unleased.ts";
 
+type StopKind = "ExecStop" | "ExecStopPost";
+
 export interface UnitState {
   /** Where systemd would mount a disk for it. Only `unitStatesWithMounts` asks for that. */
   readonly mounts?: readonly string[];
@@ -23,14 +25,16 @@ export interface UnitState {
   /** It has RemainAfterExit=, and no main process that runs or was killed. */
   readonly canBeExited: boolean;
   /** The stop command of a unit that may be active without a process. systemd never skips ExecStopPost=. */
-  readonly endsBy?: "ExecStop" | "ExecStopPost" | undefined;
+  readonly endsBy?: StopKind | undefined;
   /** One of those commands has failed or was killed in its last run. */
   readonly hasBrokenStop?: boolean;
   /** How its last run has left the ExecStopPost= commands whose failure matters. Undefined if it has none. */
   readonly cleanup?: "done" | "undone" | undefined;
   readonly hasKilledStop?: boolean;
-  /** Such a command has failed in its last run, or may have, and its settings make systemd take that for a success. */
-  readonly hasHiddenFailure?: boolean;
+  /** The kinds of which a command has failed in its last run, or may have, while its settings make that a success. */
+  readonly hiddenFailures?: readonly StopKind[];
+  /** Its last run looks as if systemd could execute none of its commands, or only not its first `program`. */
+  readonly unspawned?: { readonly program?: string } | undefined;
   /** The units of which one has paused it by `systemctl freeze`: its slices from the top, and itself. */
   readonly frozenBy?: readonly string[];
   /** It is a job with such commands. Its next run, or a reload of systemd, erases their result. */
@@ -321,49 +325,53 @@ const PLAIN_WORD = /^(-|\/(run|var|tmp|dev\/shm)\/(?!.*\.\.))/;
 export const onlyTidies = ([program = "", ...words]: readonly string[]): boolean =>
   ONLY_SAYS.test(program) || (ON_FILES.test(program) && words.every((word) => PLAIN_WORD.test(word)));
 const tidies = (line: string): boolean => commandsIn(line, "Exec").some(onlyTidies);
-/** systemd could not set the process up, as for a missing user, or has not got that far. A program may say so too. */
-const UNSPAWNED = / code=(\(null\) |exited ; status=2[0-4]\d\b)/;
-
-/** The lines of those commands whose failure matters. */
-const judgedIn = (output: string, name: "ExecStop" | "ExecStopPost"): string[] =>
-  output.match(new RegExp(`^${name}=.* ignore_errors=no .*`, "gm"))?.filter((line) => !tidies(line)) ?? [];
+/** The lines of those commands whose failure matters. One that only tidies counts if its failure skips a real one. */
+function judgedIn(output: string, name: StopKind): string[] {
+  const lines = output.match(new RegExp(`^${name}=.*`, "gm")) ?? [];
+  const due = lines.slice(0, lines.findLastIndex((line) => !tidies(line)) + 1);
+  return due.filter((line) => line.includes(" ignore_errors=no "));
+}
 
 function cleanupOf(output: string): UnitState["cleanup"] {
   const commands = judgedIn(output, "ExecStopPost");
   if (commands.length === 0) return undefined;
-  const starts = output.match(/^ExecStart\w*=.*/gm) ?? [];
-  const wasUp =
-    Number(property("ActiveExitTimestampMonotonic", output)) >
-    Number(property("InactiveExitTimestampMonotonic", output));
-  // After a reload, every command looks as if it had not run.
-  const isRefused =
-    (property("Result", output) === "resources" && !wasUp) ||
-    starts.some((line) => / code=exited /.test(line));
-  if (isRefused && [...starts, ...commands].every((line) => UNSPAWNED.test(line))) return "done";
   return commands.every((line) => / code=exited ; status=0\b/.test(line)) ? "done" : "undone";
 }
 
-/** The program that systemd may have been unable to execute, if that is all that the last start has done. */
-export function unexecutedIn(output: string): string | undefined {
-  const [line = "", ...more] = output.match(/^ExecStart\w*=.* code=(?!\(null\)).*/gm) ?? [];
-  return more.length === 0 ? / path=(\/\S+) .* code=exited ; status=203\b/.exec(line)?.[1] : undefined;
+/** Of the commands that have a result. After a reload, none has. */
+const ranIn = (output: string, prefix: string): string[] =>
+  output.match(new RegExp(`^${prefix}\\w*=.* code=(?!\\(null\\)).*`, "gm")) ?? [];
+
+const wasUp = (output: string): boolean =>
+  Number(property("ActiveExitTimestampMonotonic", output)) >
+  Number(property("InactiveExitTimestampMonotonic", output));
+
+/** systemd exits with 200 to 249 in the place of a command that it cannot set up. One cause gives one code. */
+function unspawnedIn(output: string): UnitState["unspawned"] {
+  const [ran, starts] = [ranIn(output, "Exec"), ranIn(output, "ExecStart")];
+  if (ran.length === 0) return property("Result", output) === "resources" && !wasUp(output) ? {} : undefined;
+  const codeOf = (line = "") => / code=exited ; status=(2[0-4]\d)\b/.exec(line)?.[1];
+  const code = codeOf(starts[0]);
+  if (code !== undefined && ran.every((line) => codeOf(line) === code)) return {};
+  const program = / path=(\/\S+) /.exec(starts[0] ?? "")?.[1];
+  return code === "203" && starts.length === 1 && program !== undefined ? { program } : undefined;
 }
 
 /** How a server answers the signal that stops it. */
 const AFTER_SIGNAL = ["0", "130", "143", "INT", "TERM"];
 
 /** systemd applies SuccessExitStatus= to each command. */
-function hidesFailure(output: string, endsByStop: boolean): boolean {
+function hidesFailure(output: string, kind: StopKind): boolean {
   const excused = listProperty(output, "SuccessExitStatus");
-  const cleanups = judgedIn(output, "ExecStopPost");
-  const ends = [...cleanups, ...(endsByStop ? judgedIn(output, "ExecStop") : [])].flatMap(
-    (line) => / code=(?:exited ; status=(?!0)|killed ; status=\d+\/)(\w+)/.exec(line)?.[1] ?? [],
-  );
   const mayHide =
     excused.some((each) => !AFTER_SIGNAL.includes(each)) ||
     property("CollectMode", output) === "inactive-or-failed";
-  const isErased = cleanups.length > 0 && !/^Exec\w+=.* code=(?!\(null\))/m.test(output);
-  return ends.some((each) => excused.includes(each)) || (mayHide && isErased);
+  // A start that fails is followed only by ExecStopPost=.
+  const wasDue = kind === "ExecStopPost" || wasUp(output);
+  return judgedIn(output, kind).some((line) => {
+    const [, end = ""] = / code=(?:exited ; status=(?!0)|killed ; status=\d+\/)(\w+)/.exec(line) ?? [];
+    return excused.includes(end) || (mayHide && wasDue && line.includes(" code=(null) "));
+  });
 }
 
 /** systemd never skips ExecStopPost=, but one that only tidies ends nothing. */
@@ -405,7 +413,6 @@ export function stateOf(
   const isNoPart = (other: string): boolean => other.endsWith(".service") && !parts.has(other);
   const place = `${slicePath(value("Slice") || "system.slice")}/${folderOf(value("Id") || unit)}`;
   const perConnection = connectionOf(unit, output);
-  const endsBy = endingOf(output);
   return {
     active: value("ActiveState"),
     exited: value("SubState") === "exited",
@@ -414,11 +421,12 @@ export function stateOf(
       value("RemainAfterExit") === "yes" &&
       value("MainPID") === "0" &&
       !BY_SIGNAL.includes(value("ExecMainCode")),
-    endsBy,
+    endsBy: endingOf(output),
     hasBrokenStop: BROKEN_STOP.test(output),
     hasKilledStop: /^ExecStop(Post)?=.* code=killed /m.test(output),
     cleanup: cleanupOf(output),
-    hasHiddenFailure: hidesFailure(output, endsBy !== undefined),
+    hiddenFailures: (["ExecStop", "ExecStopPost"] as const).filter((kind) => hidesFailure(output, kind)),
+    unspawned: unspawnedIn(output),
     frozenBy: freezersOf(unit, output),
     starts: commandsIn(output, "ExecStart"),
     stops: commandsIn(output, "ExecStop"),

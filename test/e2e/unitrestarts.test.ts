@@ -118,6 +118,19 @@ test("G8: a restart in place refuses a unit whose part has lost its PartOf=", as
   assert.equal((await sh("systemctl show --value -p MainPID shop worker")).replace(/\s/g, ""), "00");
 });
 
+test("G8: so does a start after an edit that needs no reload, because systemd had unloaded the unit", async () => {
+  await machine.write("/etc/systemd/system/till.service", "[Service]\nExecStart=/bin/sleep 1000\n");
+  await machine.write("/run/next.yaml", `${CLUSTER}  - {name: till, members: [{unit: till.service}]}\n`);
+  await sh("systemctl daemon-reload; leasehold apply -f /run/next.yaml");
+  await until("its start", 60_000, 300, async () => (await sh("leasehold status")).match(/till.*running/));
+  await sh(`leasehold stop till; sleep 3; printf '[Unit]\\nWants=worker.service\\n' >>/etc/systemd/system/till.service
+    leasehold start till >/dev/null 2>&1 &`);
+  await until("the refusal", 60_000, 300, async () =>
+    (await sh("journalctl -u leaseholdd -o cat")).match(/till.service starts worker.service/),
+  );
+  assert.equal((await sh("systemctl show --value -p MainPID till worker")).replace(/\s/g, ""), "00");
+});
+
 test("a stop of the daemon cancels a start job that systemd holds back for that stop", async () => {
   await machine.write(
     "/etc/systemd/system/slow.service",

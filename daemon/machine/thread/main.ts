@@ -72,7 +72,7 @@ function open(
       log("warn", `${service}: ${text}`, { service });
       feed({ type: "service-trouble", ...serviceOf(service), text });
     },
-    beforeUnitStart: (service, unit) => startChecks.require(service, unit),
+    beforeUnitStart: (...start) => startChecks.require(...start),
     onMounts: (mounts) => feed({ type: "mounts", mounts }),
     now: bootNow,
   });

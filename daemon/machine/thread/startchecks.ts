@@ -2,9 +2,11 @@
  * Each start of a listed unit refuses what `apply` would refuse (G8). A finding comes too late for that: a restart in
  * place asks for no fitness, and a start may follow a reload of systemd at once.
  */
+import { impliesHardProofs } from "../../../consensus/ledger/fencepolicy.ts";
 import type { GroupSpec } from "../../../consensus/ledger/types.ts";
 import { describeLaterUnleased } from "../../../services/agents/delegation/unleased.ts";
 import { groupOf } from "../../../services/agents/files.ts";
+import { isSelfContained } from "../../../services/agents/reach.ts";
 import { unitStatesWithMounts } from "../../../services/agents/storage/unitmounts.ts";
 import { lastReload } from "../../../services/agents/systemctl.ts";
 import type { UnitState } from "../../../services/agents/unit.ts";
@@ -13,6 +15,34 @@ import { wrongHere } from "../../../services/resources.ts";
 import { faultOfGuarded } from "../../outliving/guardedmembers.ts";
 import { mountFault } from "../../outliving/mounts.ts";
 import { unleasedWorkOf } from "../../outliving/unleased.ts";
+
+/** systemd lists dependencies in any order. */
+const definitionOf = (state: UnitState): string =>
+  JSON.stringify(
+    [state, ...new Map([...state.parts].toSorted(([a], [b]) => a.localeCompare(b))).values()].map((each) => [
+      [
+        each.names,
+        each.type,
+        each.remainsAfterExit,
+        each.user,
+        each.starts,
+        each.stops,
+        each.cleanups,
+        each.cleanup !== undefined,
+      ],
+      Object.values(each.brings ?? {}).map((units) => units.toSorted()),
+    ]),
+  );
+
+/** `--force` allows work by its name, and cannot read a script on the disk of a group that is down. */
+function withoutTexts(state: UnitState): UnitState {
+  const named = [state, ...state.parts.values()].flatMap(({ brings }) => Object.values(brings ?? {}).flat());
+  return {
+    ...state,
+    unleasedCalls: [],
+    leftUnits: state.leftUnits?.filter((unit) => named.includes(unit)) ?? [],
+  };
+}
 
 export class StartChecks {
   #groups: ReadonlyMap<string, GroupSpec> = new Map();
@@ -32,22 +62,26 @@ export class StartChecks {
   }
 
   /** Throws a ResourceError that moves the group. */
-  async require(service: string, unit: string): Promise<void> {
+  async require(service: string, unit: string, now: UnitState): Promise<void> {
     const group = this.#groups.get(groupOf(service));
     const member = group?.members.find(({ name }) => `${group.name}.${name}` === service);
     if (group === undefined || member === undefined || !group.guarded?.includes(member.name)) return;
     const { check: _, ...unchecked } = member;
     const faultIn = async (state: UnitState): Promise<string | null> => {
       const states = new Map([[unit, state]]);
-      const [work] = await unleasedWorkOf(group, unchecked, [states]);
+      const allowable = group.members.some(impliesHardProofs) ? withoutTexts(state) : state;
+      const [work] = await unleasedWorkOf(group, unchecked, [new Map([[unit, allowable]])]);
       const mount = group.proofs === "hard" ? mountFault(group, unit, state) : null;
       return (
         mount ?? faultOfGuarded([group], group, unit, states) ?? (work ? describeLaterUnleased(work) : null)
       );
     };
     const seen = this.#seen.get(unit);
+    // systemd reads an idle unit anew at each question, without a reload.
+    const isSame =
+      seen?.reload === lastReload() && isSelfContained(now) && definitionOf(seen.state) === definitionOf(now);
     // A script is mended without a reload, so only a new answer refuses.
-    if (seen?.reload === lastReload() && (await faultIn(seen.state)) === null) return;
+    if (isSame && (await faultIn(seen.state)) === null) return;
     const state = (await this.#ask([unit])).get(unit);
     const fault = state === undefined ? null : await faultIn(state);
     if (fault !== null) throw wrongHere(fault);

@@ -50,7 +50,7 @@ export interface RunnerOptions {
   /** A unit that was awaited has not come back, and is about to be started. Throws to prevent that. */
   readonly beforeRestart?: (service: string) => void;
   /** systemd has read the unit's files, and is about to start it. Rejects to prevent that. */
-  readonly beforeUnitStart?: (service: string, unit: string) => Promise<void>;
+  readonly beforeUnitStart?: (service: string, unit: string, state: UnitState) => Promise<void>;
   /** The boot-time clock. */
   readonly now: () => Millis;
 }
@@ -135,7 +135,7 @@ export class CgroupRunner implements ServiceRunner {
     if (spec.type === "unit" && state !== null && left === null) {
       // After a reload the unit may be in another slice, and the guard needs the right cgroup.
       if (await this.#reservations.ensure(spec.unit, spec.name, state)) state = await this.#locate(spec);
-      await this.#options.beforeUnitStart?.(spec.name, spec.unit);
+      await this.#options.beforeUnitStart?.(spec.name, spec.unit, state!);
       if (state?.activeTargets?.length) await systemctl(["stop", "--", ...state.activeTargets]);
     }
     const cgroups = this.#places.cgroups(spec.name);
@@ -351,7 +351,7 @@ export class CgroupRunner implements ServiceRunner {
       void service.orders?.cover(state);
       service.mainPids = mainPidsOf(state);
       void this.#watches.readAgain(spec, service, state);
-      if (!covers(service, state)) follow(state);
+      if (!covers(service, state) || this.#endedParts(spec, state).length > 0) follow(state);
       else this.#letStop(spec, service, state, this.#endings.runsOf(name));
     };
     // A reload of a unit without a process may leave a daemon.
@@ -382,9 +382,17 @@ export class CgroupRunner implements ServiceRunner {
     }
   }
 
-  /** Guards a unit that an operator or an upgrade has restarted in another slice, or given another part (G8). */
+  /** The former parts that may now be anybody's. */
+  #endedParts({ name, unit }: UnitSpec, state: UnitState): string[] {
+    return this.#places
+      .formerParts(name, placeOf(unit, state))
+      .flatMap(({ part, stays }) => (stays ? [] : part.unit));
+  }
+
+  /** Guards a unit that an operator or an upgrade has restarted in another slice, or given other parts (G8). */
   async #follow(spec: UnitSpec, granted: Millis, service: RunningService, state: UnitState): Promise<void> {
-    if (!this.#isGuarded(service) || covers(service, state)) return;
+    const ended = this.#endedParts(spec, state);
+    if (!this.#isGuarded(service) || (covers(service, state) && ended.length === 0)) return;
     try {
       if (this.#meansAnother(spec, state)) throw new Error(`${spec.unit} has passed to another unit`);
       this.#places.recordUnit(spec.name, placeOf(spec.unit, state));
@@ -393,6 +401,7 @@ export class CgroupRunner implements ServiceRunner {
       service.cgroups = cgroups;
       this.#relyOnGuard(spec.name, service, granted);
       await Promise.all([old.end(), service.containers?.cover(cgroups)]);
+      this.#reservations.release(ended);
       if (!service.over) this.#watchUnit(spec, granted, service);
     } catch (error) {
       killAll(service.cgroups);

@@ -14,7 +14,8 @@ IgnoreOnIsolate=yes
 After=%i
 `;
 
-const targetOf = (unit: string): string => `leasehold-keeps@${unit}.target`;
+/** Not "leasehold-…", which `systemctl stop 'leasehold*'` would match. */
+const targetOf = (unit: string): string => `kept-by-leasehold@${unit}.target`;
 
 export class LoadedUnits {
   /** By unit: whether it is to stay, as systemd has been told or is about to be. */

@@ -82,13 +82,27 @@ export class ServicePlaces {
     return this.#found.delete(name) || this.hasProcesses(name);
   }
 
-  /** A former part that still has a process stays, because the unit's own stop no longer reaches it (G8). */
+  /**
+   * The units that were parts of the member, and are none in `found`. One `stays` while it runs, because the member's
+   * own stop no longer reaches it (G8).
+   */
+  formerParts(name: string, found: UnitCgroup) {
+    const former = this.unitOf(name)?.parts.filter(
+      ({ unit }) => !found.parts.some((each) => each.unit === unit),
+    );
+    const isAnothers = (unit: string): boolean =>
+      [...this.#unitCgroups].some(([other, place]) => other !== name && place.unit === unit);
+    return (former ?? []).map((part) => ({
+      part,
+      stays:
+        !isAnothers(part.unit) && (isPopulated(part.cgroup) || this.stopCommands.awaits(name, part.unit)),
+    }));
+  }
+
   recordUnit(name: string, found: UnitCgroup): void {
-    const before = this.#unitCgroups.get(name);
-    if (before === undefined) this.endings.begin(name);
-    const isLeft = ({ unit, cgroup }: UnitCgroup["parts"][number]): boolean =>
-      !found.parts.some((each) => each.unit === unit) && isPopulated(cgroup);
-    const place = { ...found, parts: [...found.parts, ...(before?.parts.filter(isLeft) ?? [])] };
+    if (!this.#unitCgroups.has(name)) this.endings.begin(name);
+    const left = this.formerParts(name, found).flatMap(({ part, stays }) => (stays ? part : []));
+    const place = { ...found, parts: [...found.parts, ...left] };
     recordUnitCgroup(this.#runtimeDirectory, name, place);
     this.#unitCgroups.set(name, place);
     this.#unguarded.delete(name);

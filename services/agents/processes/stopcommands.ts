@@ -72,8 +72,9 @@ function judged(need: Need, state: UnitState): Need | undefined {
   if (isFault(need.phase)) return need;
   if (!runs(state) && state.active !== "deactivating" && !state.busy) {
     if (!isWhole || !wasWhole) return { ...need, phase: "skipped" };
+    const isHidden = state.hiddenFailures?.some((kind) => kind === "ExecStopPost" || need.of === "stops");
     const hasRun = !need.isEarly || state.startedAt !== need.startedAt;
-    if (hasRun && need.hasHardProofs && state.hasHiddenFailure && state.active !== "failed")
+    if (hasRun && need.hasHardProofs && isHidden && state.active !== "failed")
       return { ...need, phase: "hidden" };
     return state.active === "failed" && (state.hasBrokenStop || state.cleanup === "undone")
       ? need
@@ -109,6 +110,11 @@ export class StopCommands {
       else needs[each] = need;
     }
     this.#keep(name, needs);
+  }
+
+  /** Whether the unit has yet to end by its commands, as of the last look. */
+  awaits(name: string, unit: string): boolean {
+    return unit in this.#needsOf(name);
   }
 
   /** Resolves once systemd keeps the results of the units that were noted. */

@@ -83,6 +83,8 @@ const excusing = (text: string, command: string, excused: string): string =>
 for (const [what, text, change = "true"] of [
   ["with 255", excusing(CLEANING, "exit 255", "143 255")],
   ["by a signal", excusing(EXPORT, "kill -9 $$$$", "SIGKILL")],
+  ["in a unit that forks", excusing(EXPORT.replace("oneshot", "forking"), "exit 6", "5 6")],
+  ["before a reload", `${excusing(CLEANING, "exit 1", "1")}ExecStopPost=/bin/systemctl daemon-reload\n`],
   ["after an edit", excusing(CLEANING, "exit 1", "2"), "echo SuccessExitStatus=1 >>lost.service"],
 ] as const)
   test(`G8: SuccessExitStatus= hides no stop command that fails ${what}`, async (t) => {
@@ -126,6 +128,7 @@ test("G8: CollectMode= hides none either, and a crash before it is not blamed on
 for (const [what, start, isFailed] of [
   ["that exits with one of systemd's own codes", "/bin/sh -c 'exit 203'", true],
   ["whose program is missing", "/usr/bin/missing", false],
+  ["whose environment is missing", "/bin/true\nEnvironmentFile=/missing", false],
   ["whose user is missing", "/bin/true\nUser=missing", false],
 ] as const)
   test(`G8: the failed cleanup of a server ${what} ${isFailed ? "counts" : "does not count"}`, async (t) => {
@@ -138,6 +141,28 @@ for (const [what, start, isFailed] of [
     await machine.run(["systemctl", "reset-failed"]);
     assert.equal((await driver.ask("stop")).value, null);
   });
+
+test("G8: a failed rm is a failed stop if it keeps a cleanup from running", async (t) => {
+  const driver = await reserveLost(t, CLEANING.replace("Post=", "Post=/bin/rm /run/missing\nExecStopPost=-"));
+  await driver.ask("start", { unit: "lost.service" });
+  assert.match(String((await driver.ask("stop")).value), /stop command of lost.service has failed/);
+  await machine.run(["systemctl", "reset-failed"]);
+  assert.equal((await driver.ask("stop")).value, null);
+});
+
+test("G8: a failed cleanup counts after a restart by hand, which may hide a failed stop", async (t) => {
+  await machine.run(["mkdir", "-p", "/run/release"]);
+  const driver = await reserveLost(t, `${CLEANING}WorkingDirectory=/run/release\n`);
+  await driver.ask("start", { unit: "lost.service" });
+  await machine.run(["sh", "-ec", "sleep 1.5; rmdir /run/release; systemctl restart lost"]);
+  await until(
+    "its failure",
+    async () => (await machine.tryRun(["systemctl", "is-failed", "lost"])).status === 0,
+  );
+  assert.match(String((await driver.ask("stop")).value), /stop command of lost.service has failed/);
+  await machine.run(["systemctl", "reset-failed"]);
+  assert.equal((await driver.ask("stop")).value, null);
+});
 
 test("G8: a unit may be masked while it runs, but not while it stops", async (t) => {
   const driver = await reserveLost(t, EXPORT);
@@ -181,7 +206,7 @@ test("G8: so it does after an edit that systemd has not read", async (t) => {
   await machine.run(["sh", "-ec", "sed -i /StopPost/d /etc/systemd/system/lost.service; touch /run/systemd"]);
   assert.equal((await driver.ask("stop")).value, null);
   assert.ok(await has("/run/closed"));
-  const isKept = ["systemctl", "is-active", "leasehold-keeps@lost.service.target"];
+  const isKept = ["systemctl", "is-active", "kept-by-leasehold@lost.service.target"];
   await until("systemd to be free to unload it", async () => (await machine.tryRun(isKept)).status !== 0);
 });
 
@@ -235,4 +260,20 @@ test("G8: a part that has stopped in order may be removed", async (t) => {
   await until("its end to be seen", async () => !(await has("/run/leasehold-test/group.unit.stop-commands")));
   await inUnits("rm lost.service; sed -i /lost/d top.service");
   assert.equal((await driver.ask("stop")).value, null);
+});
+
+test("G8: a former part that has ended is freed, and its next run outlasts the member", async (t) => {
+  const driver = await reserveLost(
+    t,
+    "[Unit]\nPartOf=top.service\n[Service]\nExecStart=/bin/sleep 1000\n",
+    "top.service",
+  );
+  await driver.ask("start", { unit: "top.service" });
+  await inUnits("sed -i /PartOf/d lost.service; sed -i /lost/d top.service");
+  await driver.ask("reserve", { unit: "top.service", hard: true });
+  await machine.run(["systemctl", "stop", "lost"]);
+  await until("its release", async () => !(await has("/etc/systemd/system/lost.service.d")));
+  await machine.run(["sh", "-ec", "systemctl daemon-reload; systemctl start lost"]);
+  assert.equal((await driver.ask("stop")).value, null);
+  assert.equal((await machine.tryRun(["systemctl", "is-active", "lost"])).stdout, "active\n");
 });
