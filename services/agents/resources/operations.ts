@@ -46,7 +46,7 @@ export async function operate<T>(
   const free = operationsCgroup(deps, name);
   // An earlier operation, also one of an earlier daemon, must be gone before the next begins.
   await emptyCgroup(free, KILL_MS);
-  cancel?.throwIfAborted();
+  if (cancel?.aborted) throw new Error(`its ${action} was cancelled`);
   createCgroup(free);
   const PATH = agentPath(deps.runtimeDirectory);
   const over = new AbortController();
