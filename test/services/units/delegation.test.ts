@@ -267,7 +267,14 @@ test("G14: so does one that starts an installed timer of a server, and the timer
   assert.equal(await isArmed(), false);
   const [start, ...rest] = MARKING;
   const arming = await script(`${start}; for i in 1 2 3; do ${SYSTEMCTL} start late.timer; done`, ...rest);
-  assert.match(String((await driver.ask("start", arming)).value), advice);
+  const { value } = await driver.ask("start", arming);
+  const story =
+    "cat /run/calls; journalctl -o short-monotonic -u late.timer; systemctl is-active late.timer; :";
+  assert.match(
+    String(value),
+    advice,
+    `${value} ${driver.troubles} ${await machine.run(["sh", "-c", story])}`,
+  );
   assert.equal(await isArmed(), false);
 });
 
