@@ -451,7 +451,9 @@ export class CgroupRunner implements ServiceRunner {
       output,
       isDue: () => service.guard.isDue(this.#options.now()),
       explain: (exit) => this.#outputs.explainExit(spec.name, exit),
-      onEnd: (why, byGuard) => (byGuard ? ended(why, true) : void delegation.end().then(() => ended(why))),
+      // A stop takes the last look itself. One that it does not wait for could stop the units of the next run.
+      onEnd: (why, byGuard) =>
+        byGuard || service.over ? ended(why, byGuard) : void delegation.end().then(() => ended(why)),
     });
   }
 

@@ -243,7 +243,11 @@ export class ResourceRunner implements ServiceRunner {
       if (failure !== undefined) return this.#ended(name, failure, false);
       const health = await this.#operations.inTurn(name, async () => {
         const found = await examine(this.#deps, wanted, "monitor", signal);
-        if (works(found)) await followGuest(this.#deps, wanted, signal).catch(() => {}); // the next one tries again
+        if (works(found))
+          await followGuest(this.#deps, wanted, signal).catch((error) => {
+            if (!signal.aborted)
+              this.#deps.onTrouble(name, `its guest's name is not known: ${messageOf(error)}`);
+          });
         return found;
       });
       if (signal.aborted || this.#endsAsRefused(name)) return;
