@@ -25,6 +25,8 @@ export interface ServiceFiles {
   readonly runs: string;
   /** Those of them that end only by a stop command, a line each. */
   readonly stopCommands: string;
+  /** The timers, paths and sockets that were active as its parts, a line each. */
+  readonly armed: string;
   /** The containers that its calls have named. */
   readonly containers: string;
   /** The units that it has systemd start, a line each. */
@@ -44,6 +46,7 @@ export const FOR_GUARD = "-guarded";
 /** The guard adds these to the permit's path. */
 export const CLEANS_UP = ".cleans-up";
 export const TASKS = ".tasks";
+export const ARMED = ".armed";
 export const LAPSED = ".lapsed";
 /** In that file, precedes a cgroup that is not spared and had a process before the deadline. */
 export const HAD_PROCESS = "had ";
@@ -61,6 +64,7 @@ export function filesOf(folder: string, name: string): ServiceFiles {
     direct: `${path}.direct`,
     runs: `${path}.runs`,
     stopCommands: `${path}.stop-commands`,
+    armed: `${path}.env${ARMED}`,
     containers: path + CONTAINERS,
     startedUnits: path + STARTED_UNITS,
     tasks: `${path}.env${TASKS}`,
@@ -99,8 +103,16 @@ export function writeEnvironment(files: ServiceFiles, environment: Readonly<Reco
 
 export const forbidStart = ({ permit }: ServiceFiles): void => rmSync(permit, { force: true });
 
-export function forgetStart({ environment, starting, runs, stopCommands, lapsed }: ServiceFiles): void {
-  for (const file of [environment, starting, runs, stopCommands, lapsed]) rmSync(file, { force: true });
+export function forgetStart({
+  environment,
+  starting,
+  runs,
+  stopCommands,
+  armed,
+  lapsed,
+}: ServiceFiles): void {
+  for (const file of [environment, starting, runs, stopCommands, armed, lapsed])
+    rmSync(file, { force: true });
 }
 
 /** A service's name is "GROUP.MEMBER". */

@@ -10,7 +10,7 @@ import { LeaseholdError } from "../../errors.ts";
 import { processesIn } from "./cgroup.ts";
 import { DOOMED, END_UNITS } from "./delegation/unitending.ts";
 import { PERL_ESCAPEES } from "./escapees.ts";
-import { CLEANS_UP, HAD_PROCESS, LAPSED, TASKS } from "./files.ts";
+import { ARMED, CLEANS_UP, HAD_PROCESS, LAPSED, TASKS } from "./files.ts";
 import { CLOCK_CALL, PERL_CGROUPS, PERL_CLOCK, PERL_PAUSES } from "./perl.ts";
 import { PERL_SCOPES, userSlice } from "./tags.ts";
 
@@ -106,7 +106,7 @@ sub stop {
     select(undef, undef, undef, 0.1);
   }
   # A part may begin its next command, and a timer's job does not stop with the unit.
-  exec('systemctl', 'stop', '--', $unit, units(@parts));
+  exec('systemctl', 'stop', '--', $unit, units(@parts), split(' ', get("$permit${ARMED}")));
   exit 1;
 }
 # A unit without a process ends only by its stop command, and systemd's timeout bounds that.

@@ -91,6 +91,9 @@ export async function unitStates(units: readonly string[]): Promise<Map<string, 
         const isTrigger = /\.(timer|path)$/.test(part) || own.perConnection !== undefined;
         return runs(own) && (part.endsWith(".target") || (isTrigger && !startsAtBoot(own))) ? part : [];
       });
+      const armed = all.flatMap(([part, own]) =>
+        /\.(timer|path|socket)$/.test(part) && runs(own) && !startsAtBoot(own) ? part : [],
+      );
       const own = state(unit, text, services);
       const isOutside = (other: string): boolean =>
         ![...family, ...own.names, ...own.triggers].includes(other);
@@ -115,7 +118,7 @@ export async function unitStates(units: readonly string[]): Promise<Map<string, 
           : [];
       });
       const onDemand = family.filter((part) => !steady.includes(part));
-      return [unit, { ...own, activeTargets, onlyStarts, connections, family: { steady, onDemand } }];
+      return [unit, { ...own, activeTargets, armed, onlyStarts, connections, family: { steady, onDemand } }];
     }),
   );
 }

@@ -27,6 +27,7 @@ import { foreignUnit, runs, startUnit, type UnitState, unitState, whyEnded } fro
 import { ownNameOf } from "../unitcgroups.ts";
 import { endingByStop } from "../unitstate.ts";
 import { watchMain, watchUnit } from "../watching.ts";
+import { noteArmed } from "./armedtriggers.ts";
 import { launchCommand } from "./command.ts";
 import type { Endings } from "./endings.ts";
 import { placeOf, type ServicePlaces } from "./places.ts";
@@ -376,6 +377,7 @@ export class CgroupRunner implements ServiceRunner {
 
   #noteStopCommands({ name, unit }: UnitSpec, state: UnitState, record: Runs | null): void {
     try {
+      noteArmed(this.#places.files(name), state.armed ?? []);
       this.#places.stopCommands.note(name, unit, state, record, this.#reservations.hasHardProofs(unit));
     } catch (error) {
       this.#options.onTrouble(name, `the loss of a stop command would be missed: ${messageOf(error)}`);

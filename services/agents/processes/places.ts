@@ -24,6 +24,7 @@ import { OF_TASK, scopesOf, taggedScopes } from "../tags.ts";
 import { type UnguardedProcess, unguardedOf } from "../unguarded.ts";
 import { runs, type UnitState, unitStates } from "../unit.ts";
 import { forgetUnitCgroup, recallUnitCgroups, recordUnitCgroup, type UnitCgroup } from "../unitcgroups.ts";
+import { armedIn } from "./armedtriggers.ts";
 import { Endings } from "./endings.ts";
 import { StopCommands } from "./stopcommands.ts";
 
@@ -83,8 +84,8 @@ export class ServicePlaces {
   }
 
   /**
-   * The units that were parts of the member, and are none in `found`. One `stays` while it runs, because the member's
-   * own stop no longer reaches it (G8).
+   * The units that were parts of the member, and are none in `found`. One `stays` while it runs or a trigger may
+   * start it, because the member's own stop no longer reaches it (G8).
    */
   formerParts(name: string, found: UnitCgroup) {
     const former = this.unitOf(name)?.parts.filter(
@@ -92,10 +93,11 @@ export class ServicePlaces {
     );
     const isAnothers = (unit: string): boolean =>
       [...this.#unitCgroups].some(([other, place]) => other !== name && place.unit === unit);
+    const mayRun = ({ unit, cgroup }: UnitCgroup["parts"][number]): boolean =>
+      isPopulated(cgroup) || this.stopCommands.awaits(name, unit) || armedIn(this.files(name)).length > 0;
     return (former ?? []).map((part) => ({
       part,
-      stays:
-        !isAnothers(part.unit) && (isPopulated(part.cgroup) || this.stopCommands.awaits(name, part.unit)),
+      stays: !isAnothers(part.unit) && mayRun(part),
     }));
   }
 

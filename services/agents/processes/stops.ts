@@ -19,6 +19,7 @@ import type { Reservations } from "../reserved.ts";
 import { attempt, emptyMember, tagOf } from "../tags.ts";
 import { stateWithin, stopUnit, type UnitState, unitState } from "../unit.ts";
 import { ownNameOf, type UnitCgroup } from "../unitcgroups.ts";
+import { stopFormerTriggers } from "./armedtriggers.ts";
 import type { Endings } from "./endings.ts";
 import { type ServicePlaces, unitsIn } from "./places.ts";
 
@@ -237,6 +238,7 @@ export class ServiceStops {
       } finally {
         clearInterval(killing);
       }
+      await stopFormerTriggers(this.#places.files(name), place.unit, KILL_MS);
       await empty();
       await verifyStops([...processless, ...(await this.#endings.brokenStops(name, KILL_MS))], KILL_MS);
       await verifyStops(await this.#formerParts(name, place.unit), KILL_MS);

@@ -277,3 +277,22 @@ test("G8: a former part that has ended is freed, and its next run outlasts the m
   assert.equal((await driver.ask("stop")).value, null);
   assert.equal((await machine.tryRun(["systemctl", "is-active", "lost"])).stdout, "active\n");
 });
+
+for (const end of ["stop", "deadline", "stop that follows at once"])
+  test(`G8: a timer that has ceased to be a part ends at the member's ${end}`, async (t) => {
+    const timer = "[Unit]\nPartOf=top.service\n[Timer]\nOnActiveSec=1h\n";
+    await machine.write("/etc/systemd/system/lost.timer", timer);
+    t.after(() => inUnits("systemctl stop lost.timer; rm lost.timer"));
+    const driver = await reserveLost(t, "[Service]\nType=oneshot\nExecStart=/bin/true\n", "top.service");
+    const review = () => driver.ask("reserve", { unit: "top.service", hard: true });
+    await inUnits("sed -i s/lost.service/lost.timer/ top.service");
+    await review();
+    assert.equal((await driver.ask("start", { unit: "top.service", deadline: 12_000 })).ok, true);
+    await inUnits("sed -i /PartOf/d lost.timer; sed -i /lost/d top.service");
+    if (end !== "stop that follows at once") await review();
+    const isArmed = async () => (await machine.tryRun(["systemctl", "is-active", "lost.timer"])).status === 0;
+    assert.ok(await isArmed());
+    if (end === "deadline") await until("the guard's stop of the timer", async () => !(await isArmed()));
+    assert.equal((await driver.ask("stop")).value, null);
+    assert.equal(await isArmed(), false);
+  });

@@ -1,0 +1,30 @@
+/**
+ * Notes the timers, paths and sockets that were active as parts of a member. An edit can take one out of the unit. It
+ * then stays active, and would go on starting its job after the member's stop (G8).
+ */
+import { appendFileSync, existsSync, readFileSync } from "node:fs";
+import type { Millis } from "../../../consensus/core/types.ts";
+import type { ServiceFiles } from "../files.ts";
+import { systemctl } from "../systemctl.ts";
+import { plainStates, runs, stateWithin } from "../unit.ts";
+import { startsAtBoot } from "../unitstate.ts";
+
+export const armedIn = ({ armed }: ServiceFiles): string[] =>
+  existsSync(armed) ? readFileSync(armed, "utf8").split("\n").filter(Boolean) : [];
+
+export function noteArmed(files: ServiceFiles, triggers: readonly string[]): void {
+  const known = triggers.length === 0 ? [] : armedIn(files);
+  const lines = triggers.flatMap((unit) => (known.includes(unit) ? [] : `${unit}\n`));
+  if (lines.length > 0) appendFileSync(files.armed, lines.join(""), { mode: 0o600 });
+}
+
+/** Leaves the unit's present ones to its own stop, and those that the boot now starts. Throws if one does not stop. */
+export async function stopFormerTriggers(files: ServiceFiles, unit: string, timeout: Millis): Promise<void> {
+  const noted = armedIn(files);
+  if (noted.length === 0) return;
+  const { armed = [] } = await stateWithin(unit, timeout);
+  const former = noted.filter((each) => !armed.includes(each));
+  if (former.length === 0) return;
+  const active = [...(await plainStates(former))].filter(([, state]) => runs(state) && !startsAtBoot(state));
+  if (active.length > 0) await systemctl(["stop", "--", ...active.map(([each]) => each)], timeout);
+}
