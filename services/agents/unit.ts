@@ -67,9 +67,10 @@ export async function unitStates(units: readonly string[]): Promise<Map<string, 
   }
   const mount = cgroupMount();
   const root = property("ControlGroup", output.get(ROOT_SLICE) ?? "");
+  const excused = await withEmptyRuns(partsOutput);
   const state = (unit: string, text: string, own: ReadonlyMap<string, UnitState>): UnitState => {
     const said = stateOf(unit, text, mount, root, own);
-    const shown: UnitState = said.cleanup && hasRunNothing(unit, said) ? { ...said, cleanup: "done" } : said;
+    const shown: UnitState = excused.includes(unit) ? { ...said, cleanup: "done" } : said;
     noteRunning(unit, shown);
     // A start job may be waiting, which the reservation will skip.
     return isOver({ ...shown, busy: false }) ? { ...shown, strayPid: strayServerOf(unit, shown) } : shown;
@@ -121,6 +122,17 @@ export async function unitStates(units: readonly string[]): Promise<Map<string, 
       return [unit, { ...own, activeTargets, armed, onlyStarts, connections, family: { steady, onDemand } }];
     }),
   );
+}
+
+/** Those whose cleanup has had nothing to end. */
+async function withEmptyRuns(texts: ReadonlyMap<string, string>): Promise<string[]> {
+  const found = [...texts]
+    .filter(([, text]) => /^ExecStopPost=/m.test(text))
+    .map(async ([unit, text]) => {
+      const state = stateOf(unit, text, "", "", new Map());
+      return state.cleanup && (await hasRunNothing(unit, state)) ? unit : [];
+    });
+  return (await Promise.all(found)).flat();
 }
 
 /** Without their parts and cgroups. */

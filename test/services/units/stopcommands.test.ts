@@ -125,8 +125,9 @@ test("G8: CollectMode= hides none either, and a crash before it is not blamed on
   assert.equal((await driver.ask("stop")).value, null);
 });
 
-for (const [what, start, isFailed] of [
+for (const [what, start, isFailed, cleanup = "/bin/false"] of [
   ["that exits with one of systemd's own codes", "/bin/sh -c 'exit 203'", true],
+  ["that exits with the same code as that", "/bin/sh -c 'exit 240'", true, "/bin/sh -c 'exit 240'"],
   ["whose program is missing", "/usr/bin/missing", false],
   ["whose environment is missing", "/bin/true\nEnvironmentFile=/missing", false],
   ["whose user is missing", "/bin/true\nUser=missing", false],
@@ -134,7 +135,7 @@ for (const [what, start, isFailed] of [
   test(`G8: the failed cleanup of a server ${what} ${isFailed ? "counts" : "does not count"}`, async (t) => {
     const driver = await reserveLost(
       t,
-      `[Service]\nType=notify\nExecStart=${start}\nExecStopPost=/bin/false\n`,
+      `[Service]\nType=notify\nExecStart=${start}\nExecStopPost=${cleanup}\n`,
     );
     await driver.ask("start", { unit: "lost.service" });
     assert.equal((await driver.ask("stop")).ok, !isFailed);
