@@ -131,6 +131,28 @@ test("G8: so does a start after an edit that needs no reload, because systemd ha
   assert.equal((await sh("systemctl show --value -p MainPID till worker")).replace(/\s/g, ""), "00");
 });
 
+test("G8: so does a start just after an edit of its script", async () => {
+  await machine.write("/usr/local/bin/kiosk", "#!/bin/sh\nexec sleep 1000\n");
+  await machine.write(
+    "/etc/systemd/system/kiosk.service",
+    "[Service]\nExecStart=/bin/sh /usr/local/bin/kiosk\n",
+  );
+  await machine.write(
+    "/etc/systemd/system/migrate.service",
+    "[Service]\nType=oneshot\nExecStart=touch /run/migrated\n",
+  );
+  await machine.write("/run/next.yaml", `${CLUSTER}  - {name: kiosk, members: [{unit: kiosk.service}]}\n`);
+  await sh("systemctl daemon-reload; leasehold apply -f /run/next.yaml");
+  await until("its start", 60_000, 300, async () => (await sh("leasehold status")).match(/kiosk.*running/));
+  await sh(
+    `sleep 3; sed -i '1a systemctl start migrate' /usr/local/bin/kiosk; systemctl kill --signal=KILL kiosk`,
+  );
+  await until("the refusal", 60_000, 300, async () =>
+    (await sh("journalctl -u leaseholdd -o cat")).match(/migrate.service.*cannot run on this node/),
+  );
+  assert.equal((await machine.tryRun(["test", "-e", "/run/migrated"])).status, 1);
+});
+
 test("a stop of the daemon cancels a start job that systemd holds back for that stop", async () => {
   await machine.write(
     "/etc/systemd/system/slow.service",

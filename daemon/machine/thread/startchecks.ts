@@ -4,6 +4,7 @@
  */
 import { impliesHardProofs } from "../../../consensus/ledger/fencepolicy.ts";
 import type { GroupSpec } from "../../../consensus/ledger/types.ts";
+import { shellStepsIn } from "../../../services/agents/delegation/texts.ts";
 import { describeLaterUnleased } from "../../../services/agents/delegation/unleased.ts";
 import { groupOf } from "../../../services/agents/files.ts";
 import { isSelfContained } from "../../../services/agents/reach.ts";
@@ -34,6 +35,21 @@ const definitionOf = (state: UnitState): string =>
     ]),
   );
 
+/** What its commands and their scripts say now. */
+const textOf = async (state: UnitState): Promise<string> =>
+  (
+    await shellStepsIn(
+      [state, ...state.parts.values()].flatMap(({ starts = [], stops = [] }) => [...starts, ...stops]),
+    )
+  ).join("\n");
+
+interface Answer {
+  readonly state: UnitState;
+  /** The reload before its question. */
+  readonly reload: number;
+  readonly text: string;
+}
+
 /** `--force` allows work by its name, and cannot read a script on the disk of a group that is down. */
 function withoutTexts(state: UnitState): UnitState {
   const named = [state, ...state.parts.values()].flatMap(({ brings }) => Object.values(brings ?? {}).flat());
@@ -46,8 +62,8 @@ function withoutTexts(state: UnitState): UnitState {
 
 export class StartChecks {
   #groups: ReadonlyMap<string, GroupSpec> = new Map();
-  /** By unit: the last answer, with the reload before its question. A takeover then asks systemd nothing more. */
-  readonly #seen = new Map<string, { readonly state: UnitState; readonly reload: number }>();
+  /** By unit: the last answer. A takeover then asks systemd nothing more. */
+  readonly #seen = new Map<string, Answer>();
   readonly #ask = sharedPoll((units) => this.unitStates(units), 0);
 
   follow(groups: readonly GroupSpec[]): void {
@@ -57,7 +73,7 @@ export class StartChecks {
   async unitStates(units: readonly string[]): Promise<Map<string, UnitState>> {
     const reload = lastReload();
     const states = await unitStatesWithMounts(units);
-    for (const [unit, state] of states) this.#seen.set(unit, { state, reload });
+    for (const [unit, state] of states) this.#seen.set(unit, { state, reload, text: await textOf(state) });
     return states;
   }
 
@@ -79,8 +95,11 @@ export class StartChecks {
     const seen = this.#seen.get(unit);
     // systemd reads an idle unit anew at each question, without a reload.
     const isSame =
-      seen?.reload === lastReload() && isSelfContained(now) && definitionOf(seen.state) === definitionOf(now);
-    // A script is mended without a reload, so only a new answer refuses.
+      seen?.reload === lastReload() &&
+      isSelfContained(now) &&
+      definitionOf(seen.state) === definitionOf(now) &&
+      seen.text === (await textOf(now));
+    // Another unit's script is mended without a reload, so only a new answer refuses.
     if (isSame && (await faultIn(seen.state)) === null) return;
     const state = (await this.#ask([unit])).get(unit);
     const fault = state === undefined ? null : await faultIn(state);
