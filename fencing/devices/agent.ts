@@ -243,6 +243,12 @@ function withoutTraceback(stderr: string): string {
   return before === "" ? `${CRASHED} (${crash[1]})` : `${before}; then the agent has crashed (${crash[1]})`;
 }
 
+/**
+ * By these, an agent would give up before the document's timeout. A run has several prompts, and some agents go on
+ * after one that stays away, so each gets a part.
+ */
+const OWN_TIMEOUTS = { power_timeout: 1, login_timeout: 2, shell_timeout: 3 };
+
 async function inputOf(spec: RemoteDeviceSpec, metadata: Metadata, trial?: Trial) {
   const options: Record<string, string> = {};
   const variables: Record<string, string> = {};
@@ -261,9 +267,10 @@ async function inputOf(spec: RemoteDeviceSpec, metadata: Metadata, trial?: Trial
     // The agents' library strips blanks, and then one pair of quotes.
     else options[name] = isOfLibrary && /\s$|^".*"$/.test(text) ? `"${text}"` : text;
   }
-  // The agent would give up before the document's timeout.
-  if (1000 * Number(metadata.parameters.get("power_timeout")?.default) < spec.timeout)
-    options.power_timeout ??= String(Math.ceil(spec.timeout / 1000));
+  for (const [name, share] of Object.entries(OWN_TIMEOUTS)) {
+    const seconds = share === 1 ? Math.ceil(spec.timeout / 1000) : Math.floor(spec.timeout / 1000 / share);
+    if (Number(metadata.parameters.get(name)?.default) < seconds) options[name] ??= String(seconds);
+  }
   // Leasehold decides which node fires first.
   if (Number(metadata.parameters.get("delay")?.default) > 0) options.delay = "0";
   if (variables.IPMI_PASSWORD !== undefined) {

@@ -102,6 +102,21 @@ test("a value is quoted only for an agent whose library takes the quotes off", a
   }
 });
 
+test("an agent's own timeouts grow with the device's, unless they are written", async () => {
+  const parameter = (name: string, seconds: number) =>
+    `<parameter name="${name}_timeout"><content type="second" default="${seconds}"/></parameter>`;
+  const metadata = METADATA.replace("<parameters>", `$&${parameter("login", 5)}${parameter("shell", 3)}`);
+  for (const [settings, expected] of [
+    ["", ""],
+    [", timeout: 30s", "login_timeout=15\nshell_timeout=10\n"],
+    [", timeout: 30s, options: {shell_timeout: 4}", "login_timeout=15\nshell_timeout=4\n"],
+  ]) {
+    const { device, notes } = scripted('echo "$input" | grep _timeout | sort >$notes', settings, metadata);
+    await device.command("1", "off", LONG_MS);
+    assert.equal(notes(), expected);
+  }
+});
+
 test("R8: an unknown agent needs another test when its file has changed", async () => {
   const { device, spec } = scripted("exit 0");
   const [node, outlet] = [nodeId("alpha"), { device: spec.name, outlet: "1" }];

@@ -220,6 +220,9 @@ def pve(agent):
         if "/status/" in command:
             # Proxmox waits 3 s for a QEMU that hangs, which is the agent's whole time for a request.
             options["--shell-timeout"] = max(int(options["--shell-timeout"]), 8)
+        elif not requests:
+            # It holds a refused login back for as long.
+            options["--shell-timeout"] = max(int(options["--shell-timeout"]), 5)
         # The agent drops its own skiplock, which it looks for as a key.
         result = send(options, command, [("skiplock", 1)] if may_skip else post)
         requests.append(command)
