@@ -1,3 +1,4 @@
+import { isIPv6, SocketAddress } from "node:net";
 import { isDeepStrictEqual } from "node:util";
 import type { ApplyVerdict } from "../../configuration/apply.ts";
 import { type Written, writtenGroups } from "../../configuration/writtengroups.ts";
@@ -61,9 +62,11 @@ function faultOf(group: GroupSpec, member: MemberSpec, states: UnitStates): stri
 }
 
 /** The agent puts the address into the machine's own routes. At a lost lease, Linux deletes those with it (X2). */
-function sourceFault(group: GroupSpec, member: MemberSpec): string | null {
-  if (member.type !== "resource" || !member.subject.endsWith(":IPsrcaddr")) return null;
-  return addressesOf(group).some(({ ip }) => ip === member.parameters.ipaddress)
+function sourceFault(groups: readonly GroupSpec[], member: MemberSpec): string | null {
+  if (member.type !== "resource" || !/(^|[:/])IPsrcaddr$/.test(member.subject)) return null;
+  const written = member.parameters.ipaddress ?? member.args[0] ?? "";
+  const source = isIPv6(written) ? new SocketAddress({ address: written, family: "ipv6" }).address : written;
+  return groups.flatMap(addressesOf).some(({ ip }) => ip === source)
     ? "with IPsrcaddr, a node that loses its lease loses its own routes too; give the address source: true in its place"
     : null;
 }
@@ -166,8 +169,9 @@ export async function withOutlivingChecks(
       const option = optionFault(member);
       if (option !== null && !force && !wasSame((_, old) => optionFault(old)))
         refuse(`${member.name}: ${option}`);
-      const routes = sourceFault(group, member);
-      if (routes !== null && wasSame(sourceFault)) warnings.push(`group ${group.name}: ${routes}`);
+      const routes = sourceFault(groups, member);
+      if (routes !== null && wasSame((_, old) => sourceFault(current!.groups, old)))
+        warnings.push(`group ${group.name}: ${routes}`);
       else if (routes !== null) refuse(`${member.name}: ${routes}`);
       const state = member.type === "unit" ? states.get(member.unit) : undefined;
       const cut = state && member.type === "unit" && !isInForce && describeCutStop(member, state);

@@ -589,4 +589,12 @@ test("IPsrcaddr is refused for an address member, and gets a warning where it is
   const kept = await check("10.0.0.104", true);
   assert.match(kept.ok ? kept.warnings.join() : "", /loses its own routes/);
   assert.ok((await check("10.0.0.105")).ok);
+  for (const member of [
+    "{ocf: IPsrcaddr, params: {ipaddress: 10.0.0.104}}",
+    "{lsb: /etc/ha.d/resource.d/IPsrcaddr, args: [10.0.0.104]}",
+  ]) {
+    const yaml = `${yamlWith("{address: 10.0.0.104/24}")}\n  - {name: other, members: [${member}]}\n`;
+    const verdict = await withOutlivingChecks(verdictOf(yaml), parseYaml("c.yaml", yaml), null);
+    assert.match(JSON.stringify(verdict), /"ok":false.*source: true in its place/);
+  }
 });

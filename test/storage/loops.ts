@@ -1,6 +1,7 @@
 /** Disks on loop devices, for the cases of this folder. */
 import { existsSync, readFileSync, readlinkSync } from "node:fs";
-import { after } from "node:test";
+import { basename } from "node:path";
+import { after, type TestContext } from "node:test";
 import type { ResourceSpec } from "../../services/port.ts";
 import { until } from "../lab/shell.ts";
 import { folder, PATIENCE_MS, resource, runner, sh } from "./bench.ts";
@@ -48,3 +49,11 @@ export const noAgents = !existsSync("/usr/lib/ocf/resource.d/heartbeat") && "nee
 
 export const identityIn = async (member: ResourceSpec) =>
   (await runner.survey(member, { sought: [], isKnown: false })).found!;
+
+/** Shows the loop device with a WWID until the test ends. */
+export async function withId(t: TestContext, device: string, id: string): Promise<void> {
+  const [real, own] = [`/sys/devices/virtual/block/${basename(device)}`, `sys-${basename(device)}`];
+  await sh(`mkdir ${own}; for each in dev size uevent; do cat ${real}/$each >${own}/$each; done
+echo naa.${id} >${own}/wwid; mount --bind ${own} ${real}`);
+  t.after(() => sh(`umount ${real}`));
+}

@@ -173,6 +173,12 @@ export function hadAnother(number: string, fileSystem: string): boolean {
 const keyOf = (number: string, fileSystem: string): string =>
   `${number} ${of(number, "diskseq")} ${extentOf(number)} ${fileSystem}`;
 
+/** A container may lack /sys/fs, and /proc/fs lists no device of an XFS or a Btrfs. */
+export const hidesMounts = (type: string): boolean =>
+  /^(xfs|btrfs)$/.test(type) &&
+  !existsSync(`/sys/fs/${type}`) &&
+  textOf("/proc/filesystems").includes(`\t${type}`);
+
 /** Those that are mounted, also in another namespace or after a lazy unmount, and have or may have that file system. */
 export async function mountedDevicesWith(
   fileSystem: string,
@@ -187,10 +193,7 @@ export async function mountedDevicesWith(
   const mounted = [
     ...names.map((name) => attribute(`/sys/class/block/${name}/dev`)),
     ...listMounts().flatMap((mount) => (mount.type === type ? devicesOf(mount) : [])),
-    // A container may lack /sys/fs, and /proc/fs lists no device of an XFS.
-    ...(type === "xfs" && namesIn("/proc/fs/xfs").length > 0 && !existsSync("/sys/fs/xfs")
-      ? allDevices()
-      : []),
+    ...(hidesMounts(type) ? allDevices() : []),
   ];
   const unknown = [...new Set(mounted)].filter(
     (number) => number !== "" && !unrelated.has(keyOf(number, fileSystem)) && mayBeIt(number),

@@ -1,15 +1,16 @@
 /** A second gateway may show a disk with another id, or with none. Such a device is its *twin* (X10). */
+import { dirname } from "node:path";
 import { type DiskIdentity, FIXED_NAME, lacksMount, mountedNameOf } from "../../disknames.ts";
 import type { Resource, ResourceSpec } from "../../port.ts";
 import { PHRASES, ResourceError } from "../../resources.ts";
 import type { Operation } from "../resources/agent.ts";
-import { type Disk, findSource } from "./disks.ts";
+import { type Disk, findSource, type Source } from "./disks.ts";
 import { usersOfBlocks } from "./diskusers.ts";
 import { identityOf } from "./identity.ts";
 import { namesIn } from "./kernelfiles.ts";
-import { attribute, devicesWithin, extentOf, extentOfMedium, mediumOf, overlap } from "./media.ts";
+import { attribute, devicesWithin, extentOf, extentOfMedium, fileOf, mediumOf, overlap } from "./media.ts";
 import { isBtrfs } from "./parts.ts";
-import { hadAnother, mountedDevicesWith } from "./signatures.ts";
+import { hadAnother, hidesMounts, mountedDevicesWith } from "./signatures.ts";
 import { mountsOver, nameUsers, type User, writersOf } from "./users.ts";
 
 const sizeOf = (number: string): string => attribute(`/sys/dev/block/${number}/size`);
@@ -34,14 +35,21 @@ function alikeWithOtherId(known: DiskIdentity): Disk[] {
     .flatMap((other) => devicesWithin(extentOfMedium(other)).find(({ number }) => isAlike(number)) ?? []);
 }
 
+/** Two files in one folder are an image and its copy. Any other path may be a second mount of the image's share. */
+const areFilesApart = (image: string | null, other: string | null): boolean =>
+  image !== null && other !== null && dirname(image) === dirname(other);
+
 /** Those that are mounted count whatever their size, because a path may not have seen the disk grow. */
 export async function possibleTwinsOf(known: DiskIdentity): Promise<Disk[]> {
   const hasId = known.medium.startsWith("wwid ");
-  if (known.fileSystem === "" || (!hasId && known.medium !== "")) return [];
+  const own = known.medium === "" ? null : extentOfMedium(known.medium);
   // A logical volume has its id by every path, so one with another is a snapshot.
-  const mayBeIt = (number: string): boolean =>
-    !(hasId && overlap(extentOf(number), extentOfMedium(known.medium))) &&
-    !extentOf(number)[0]!.startsWith("mapped ");
+  if (known.fileSystem === "" || known.medium.startsWith("mapped ")) return [];
+  const mayBeIt = (number: string): boolean => {
+    const extent = extentOf(number);
+    const isDecided = own !== null && (overlap(extent, own) || areFilesApart(fileOf(own), fileOf(extent)));
+    return !isDecided && !extent[0]!.startsWith("mapped ");
+  };
   const alike = hasId ? alikeWithOtherId(known) : [];
   const mounted = await mountedDevicesWith(known.fileSystem, mayBeIt);
   return [...alike, ...mounted.filter(({ number }) => !alike.some((each) => each.number === number))];
@@ -62,16 +70,24 @@ export async function useByTwin(
   at: string,
   operation: Operation,
 ): Promise<string | null> {
-  const read = (disk: Disk) =>
-    identityOf({ disk, image: null }, operation.run, { isMounted: true }).catch(() => null);
+  const readSource = (source: Source) =>
+    identityOf(source, operation.run, { isMounted: true }).catch(() => null);
+  const read = (disk: Disk) => readSource({ disk, image: null });
   if (twins.length === 0) return null;
   const hasId = known.medium !== "";
   const meant = hasId ? deviceOf(known) : (await findSource(name, operation.run)).disk;
   const others = twins.filter(({ number }) => !meant || !overlap(extentOf(number), extentOf(meant.number)));
   // The member's own probe finds a Btrfs that is mounted by its name, and the search a disk whose name is missing.
-  if (!hasId && (!meant || (isBtrfs(known.fileSystem) && others.length < twins.length))) return null;
+  if (!hasId && !meant) return null;
+  const mayBeMounted = !hasId && meant && isBtrfs(known.fileSystem) && others.length < twins.length;
+  if (
+    mayBeMounted &&
+    (!hidesMounts("btrfs") || (await mountsOver(extentOf(meant.number), operation)).length > 0)
+  )
+    return null;
   // Any other name may mean a snapshot, and the twin be the disk itself.
   const original = hasId || FIXED_NAME.test(name) ? meant : null;
+  const image = known.medium.includes(", ") ? null : fileOf([known.medium]);
   for (const twin of others) {
     const users = await usersOfTwin(twin, at, operation);
     if (users.length === 0) continue;
@@ -79,7 +95,7 @@ export async function useByTwin(
     if (other === null && !hadAnother(twin.number, known.fileSystem))
       throw new Error(`${twin.path} is in use and cannot be read, so it may be its disk under another id`);
     if (other?.fileSystem !== known.fileSystem) continue;
-    const own = original && (await read(original));
+    const own = await readSource({ disk: original ?? null, image });
     // Its writer may have changed the superblock between two reads.
     const isSame = own
       ? own.mounts === other.mounts || own.mounts === (await read(twin))?.mounts
@@ -96,12 +112,13 @@ export async function useByTwin(
 /** The holder's own finding is no objection in a round (X9), so its start looks again. */
 export async function requireNoTwin(
   resource: Resource & Pick<ResourceSpec, "clearedDisk">,
-  { at, disk }: { readonly at: string; readonly disk: Disk | null },
+  { at, disk, image }: Source & { readonly at: string },
   operation: Operation,
 ): Promise<void> {
-  if (!resource.clearedDisk || disk === null) return;
+  if (!resource.clearedDisk || (disk ?? image) === null) return;
   const named = { known: resource.clearedDisk, name: mountedNameOf(resource) };
-  const isOwn = ({ number }: Disk): boolean => overlap(extentOf(number), extentOf(disk.number));
+  const isOwn = ({ number }: Disk): boolean =>
+    disk !== null && overlap(extentOf(number), extentOf(disk.number));
   const twins = await possibleTwinsOf(named.known);
   const use = await useByTwin(
     named,
