@@ -136,8 +136,13 @@ export class DocumentOperations {
 
   async document(revision: number, hideValues?: boolean): Promise<GetDocumentReply> {
     const kept = this.#revision(revision === 0 ? this.#ledger.revision : revision);
-    const document = hideValues ? withHiddenValues(kept.document) : kept.document;
-    const yaml = await this.#worker.run<"render">({ type: "render", document });
+    const yaml = await this.#worker.share<"render">(
+      `${hideValues ? "hidden" : "whole"} ${kept.revision}`,
+      () => ({
+        type: "render",
+        document: hideValues ? withHiddenValues(kept.document) : kept.document,
+      }),
+    );
     return { yaml, revision: kept.revision };
   }
 
@@ -171,11 +176,11 @@ export class DocumentOperations {
     if (known !== undefined) return known;
     // The oldest kept revision has no predecessor to compare with.
     if (before === undefined && revision > 1) return [];
-    const changes = await this.#worker.run<"diff">({
+    const changes = await this.#worker.share<"diff">(`changes ${revision}`, () => ({
       type: "diff",
       before: before?.document ?? null,
       after,
-    });
+    }));
     this.#changes.set(revision, changes);
     return changes;
   }

@@ -70,6 +70,7 @@ interface Waiting {
 
 export class DocumentWorker {
   readonly #waiting: Waiting[] = [];
+  readonly #shared = new Map<string, Promise<unknown>>();
   #worker: Worker | null = null;
   #current: Waiting | null = null;
   #timer: NodeJS.Timeout | null = null;
@@ -85,6 +86,13 @@ export class DocumentWorker {
       this.#waiting.push({ job, resolve, reject });
       this.#next();
     });
+  }
+
+  /** Callers with the same `key` share a job that is under way, so that readers cannot fill the queue (K6). */
+  share<T extends Job["type"]>(key: string, job: () => Extract<Job, { type: T }>): Promise<Answers[T]> {
+    return this.#shared.getOrInsertComputed(key, () =>
+      this.run<T>(job()).finally(() => this.#shared.delete(key)),
+    ) as Promise<Answers[T]>;
   }
 
   close(): void {

@@ -109,6 +109,16 @@ test("neither apply nor rollback gives a running group another machine's address
   assert.match(warnings.join("\n"), /group web: another machine has 10\.0\.0\.100 already/);
 });
 
+test("K6: a flood of readers leaves room for an apply", async () => {
+  const { ask, applying } = cluster();
+  const reads = Array.from({ length: 100 }, (_, i) => [
+    applying.document(0, i % 2 === 0),
+    applying.history(),
+  ]);
+  assert.ok((await ask(CLUSTER, true)).ok);
+  await Promise.all(reads.flat());
+});
+
 test("a failed probe does not block a document", async () => {
   const { ask } = cluster(() => Promise.reject(new Error("the interface is down")));
   assert.ok((await ask(CLUSTER.replace("10.0.0.100", "10.0.0.99"), false)).ok);
