@@ -25,7 +25,7 @@ export interface ServiceFiles {
   readonly runs: string;
   /** Those of them that end only by a stop command, a line each. */
   readonly stopCommands: string;
-  /** The timers, paths and sockets that were active as its parts, a line each. */
+  /** The timers, paths and sockets that are or were its parts, a line each. */
   readonly armed: string;
   /** The containers that its calls have named. */
   readonly containers: string;

@@ -104,20 +104,26 @@ test("X10: a mount of a second id for reading holds nothing back, and hides no w
   assert.match(await use(), /in use under another id.*writes to it/);
 });
 
-test("X10: an image is found on a second mount of its folder, and its copy there is none of it", async (t) => {
-  await sh(`mkdir share again of-again; truncate -s 16M share/disk.img; mkfs.ext4 -q share/disk.img
-cp share/disk.img share/copy.img; mount --bind share again`);
-  const member = memberOn("image.data", `${folder}/share/disk.img`);
-  const known = await identityIn(member);
-  const use = async () => (await runner.survey(member, { sought: [known], isKnown: true })).use ?? "";
-  await sh("mount -o loop again/copy.img of-again; sync -f of-again");
-  t.after(() => sh("umount of-again; umount -l again"));
-  assert.equal(await use(), "");
-  await sh(`umount of-again; mount ${await attach("again/disk.img")} of-again; sync -f of-again`);
-  assert.match(await use(), /in use under another id/);
-  await assert.rejects(start({ ...member, clearedDisk: known }), /in use/);
-  await stop(member);
-});
+for (const type of ["ext4", "btrfs"])
+  test(`X10: an image of ${type} is found on a second mount of its folder, and its copy is none of it`, {
+    skip: type === "btrfs" && noBtrfs,
+  }, async (t) => {
+    await sh(`mkdir ${type}; cd ${type}; mkdir share again at; truncate -s 128M share/disk; mkfs.${type} -q share/disk
+cp share/disk share/copy; mount --bind share again`);
+    const member = memberOn("image.data", `${folder}/${type}/share/disk`);
+    const known = await identityIn(member);
+    const use = async () => (await runner.survey(member, { sought: [known], isKnown: true })).use ?? "";
+    const mount = async (image: string) =>
+      sh(`mount ${await attach(`${type}/${image}`)} ${type}/at; sync -f ${type}/at`);
+    await mount("share/copy");
+    t.after(() => sh(`umount ${type}/at; umount -l ${type}/again`));
+    assert.equal(await use(), "");
+    await sh(`umount ${type}/at`);
+    await mount("again/disk");
+    assert.match(await use(), /in use under another id/);
+    await assert.rejects(start({ ...member, clearedDisk: known }), /in use/);
+    await stop(member);
+  });
 
 test("X10: a Btrfs is found in another namespace, also by a node without /sys/fs", {
   skip: noBtrfs,

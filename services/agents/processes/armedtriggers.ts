@@ -1,5 +1,5 @@
 /**
- * Notes the timers, paths and sockets that were active as parts of a member. An edit can take one out of the unit. It
+ * Notes the timers, paths and sockets among the parts of a member. An edit can take one out of the unit. It
  * then stays active, and would go on starting its job after the member's stop (G8).
  */
 import { appendFileSync, existsSync, readFileSync } from "node:fs";
@@ -18,12 +18,20 @@ export function noteArmed(files: ServiceFiles, triggers: readonly string[]): voi
   if (lines.length > 0) appendFileSync(files.armed, lines.join(""), { mode: 0o600 });
 }
 
-/** Leaves the unit's present ones to its own stop, and those that the boot now starts. Throws if one does not stop. */
-export async function stopFormerTriggers(files: ServiceFiles, unit: string, timeout: Millis): Promise<void> {
+/**
+ * Leaves the unit's present ones to its own stop, those of `others` to theirs, and those that the boot now starts.
+ * Throws if one does not stop.
+ */
+export async function stopFormerTriggers(
+  { files, others }: { readonly files: ServiceFiles; readonly others: () => readonly ServiceFiles[] },
+  unit: string,
+  timeout: Millis,
+): Promise<void> {
   const noted = armedIn(files);
   if (noted.length === 0) return;
   const { armed = [] } = await stateWithin(unit, timeout);
-  const former = noted.filter((each) => !armed.includes(each));
+  const taken = [...armed, ...others().flatMap(armedIn)];
+  const former = noted.filter((each) => !taken.includes(each));
   if (former.length === 0) return;
   const active = [...(await plainStates(former))].filter(([, state]) => runs(state) && !startsAtBoot(state));
   if (active.length > 0) await systemctl(["stop", "--", ...active.map(([each]) => each)], timeout);

@@ -238,7 +238,9 @@ export class ServiceStops {
       } finally {
         clearInterval(killing);
       }
-      await stopFormerTriggers(this.#places.files(name), place.unit, KILL_MS);
+      const others = () =>
+        [...this.#services.keys()].flatMap((each) => (each === name ? [] : this.#places.files(each)));
+      await stopFormerTriggers({ files: this.#places.files(name), others }, place.unit, KILL_MS);
       await empty();
       await verifyStops([...processless, ...(await this.#endings.brokenStops(name, KILL_MS))], KILL_MS);
       await verifyStops(await this.#formerParts(name, place.unit), KILL_MS);

@@ -173,11 +173,9 @@ export function hadAnother(number: string, fileSystem: string): boolean {
 const keyOf = (number: string, fileSystem: string): string =>
   `${number} ${of(number, "diskseq")} ${extentOf(number)} ${fileSystem}`;
 
-/** A container may lack /sys/fs, and /proc/fs lists no device of an XFS or a Btrfs. */
+/** A container may lack /sys/fs, and some types are not listed there. /proc/fs has the devices of an ext4. */
 export const hidesMounts = (type: string): boolean =>
-  /^(xfs|btrfs)$/.test(type) &&
-  !existsSync(`/sys/fs/${type}`) &&
-  textOf("/proc/filesystems").includes(`\t${type}`);
+  type !== "ext4" && !existsSync(`/sys/fs/${type}`) && textOf("/proc/filesystems").includes(`\t${type}\n`);
 
 /** Those that are mounted, also in another namespace or after a lazy unmount, and have or may have that file system. */
 export async function mountedDevicesWith(

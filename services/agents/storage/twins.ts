@@ -8,7 +8,17 @@ import { type Disk, findSource, type Source } from "./disks.ts";
 import { usersOfBlocks } from "./diskusers.ts";
 import { identityOf } from "./identity.ts";
 import { namesIn } from "./kernelfiles.ts";
-import { attribute, devicesWithin, extentOf, extentOfMedium, fileOf, mediumOf, overlap } from "./media.ts";
+import {
+  attribute,
+  devicesWithin,
+  type Extent,
+  extentOf,
+  extentOfFile,
+  extentOfMedium,
+  fileOf,
+  mediumOf,
+  overlap,
+} from "./media.ts";
 import { isBtrfs } from "./parts.ts";
 import { hadAnother, hidesMounts, mountedDevicesWith } from "./signatures.ts";
 import { mountsOver, nameUsers, type User, writersOf } from "./users.ts";
@@ -22,6 +32,15 @@ export interface Named {
 }
 
 const deviceOf = ({ medium }: DiskIdentity): Disk | undefined => devicesWithin(extentOfMedium(medium))[0];
+
+/** A part of a file can be read only through a device. */
+const sourceOf = (known: DiskIdentity): Source => ({
+  disk: deviceOf(known) ?? null,
+  image: extentOfMedium(known.medium).length === 1 ? fileOf([known.medium]) : null,
+});
+
+const extentOfSource = ({ disk, image }: Source): Extent | null =>
+  disk !== null ? extentOf(disk.number) : image === null ? null : extentOfFile(image);
 
 /** One device for each other id that has the size of the disk. It reads none. */
 function alikeWithOtherId(known: DiskIdentity): Disk[] {
@@ -75,19 +94,19 @@ export async function useByTwin(
   const read = (disk: Disk) => readSource({ disk, image: null });
   if (twins.length === 0) return null;
   const hasId = known.medium !== "";
-  const meant = hasId ? deviceOf(known) : (await findSource(name, operation.run)).disk;
-  const others = twins.filter(({ number }) => !meant || !overlap(extentOf(number), extentOf(meant.number)));
-  // The member's own probe finds a Btrfs that is mounted by its name, and the search a disk whose name is missing.
-  if (!hasId && !meant) return null;
-  const mayBeMounted = !hasId && meant && isBtrfs(known.fileSystem) && others.length < twins.length;
-  if (
-    mayBeMounted &&
-    (!hidesMounts("btrfs") || (await mountsOver(extentOf(meant.number), operation)).length > 0)
-  )
-    return null;
+  const meant = hasId ? sourceOf(known) : await findSource(name, operation.run);
+  const place = hasId ? extentOfMedium(known.medium) : extentOfSource(meant);
+  // The search finds a disk whose name is missing.
+  if (place === null) return null;
+  const isMeant = ({ number }: Disk): boolean => overlap(extentOf(number), place);
+  // The member's own probe finds a Btrfs that is mounted by its name.
+  const mayBeMounted = isBtrfs(known.fileSystem) && twins.some(isMeant);
+  if (mayBeMounted && (!hidesMounts("btrfs") || (await mountsOver(place, operation)).length > 0)) return null;
+  const others = twins.filter(
+    (twin) => !isMeant(twin) && !areFilesApart(meant.image, fileOf(extentOf(twin.number))),
+  );
   // Any other name may mean a snapshot, and the twin be the disk itself.
-  const original = hasId || FIXED_NAME.test(name) ? meant : null;
-  const image = known.medium.includes(", ") ? null : fileOf([known.medium]);
+  const isOriginal = hasId || meant.image !== null || FIXED_NAME.test(name);
   for (const twin of others) {
     const users = await usersOfTwin(twin, at, operation);
     if (users.length === 0) continue;
@@ -95,7 +114,7 @@ export async function useByTwin(
     if (other === null && !hadAnother(twin.number, known.fileSystem))
       throw new Error(`${twin.path} is in use and cannot be read, so it may be its disk under another id`);
     if (other?.fileSystem !== known.fileSystem) continue;
-    const own = await readSource({ disk: original ?? null, image });
+    const own = isOriginal ? await readSource(meant) : null;
     // Its writer may have changed the superblock between two reads.
     const isSame = own
       ? own.mounts === other.mounts || own.mounts === (await read(twin))?.mounts
