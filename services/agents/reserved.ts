@@ -19,6 +19,7 @@ import {
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis } from "../../consensus/core/types.ts";
+import { stopTriggersOf } from "./armedtriggers.ts";
 import { bootMarkIn, filesOf, groupOf } from "./files.ts";
 import { hasCleanedUp, resetFailed } from "./processless.ts";
 import { listMounts } from "./storage/mounts.ts";
@@ -183,11 +184,13 @@ export class Reservations {
       aliasLine(unit),
       ...(states.get(unit)?.loaded === false ? [`=${filesOf(this.#runtimeDirectory, name).permit}\n`] : []),
     ]);
-    for (const { unit, file, text } of dropInsWith(`ConditionPathExists=${this.#runtimeDirectory}/`)) {
-      if (kept.has(unit) || marks.some((mark) => text.includes(mark))) continue;
-      removeDropIn(file);
-      changed = true;
-    }
+    const freed = dropInsWith(`ConditionPathExists=${this.#runtimeDirectory}/`).filter(
+      ({ unit, text }) => !kept.has(unit) && !marks.some((mark) => text.includes(mark)),
+    );
+    await stopTriggersOf([...new Set(freed.map(({ unit }) => unit))]);
+    // A newer revision may have come meanwhile.
+    for (const { unit, file } of freed) if (!this.#wanted.has(unit)) removeDropIn(file);
+    changed ||= freed.length > 0;
     if (!changed) return;
     if (reloadAfter > 0) await sleep(reloadAfter);
     await this.#reload();

@@ -9,6 +9,7 @@ import { LeaseholdError, messageOf } from "../../../errors.ts";
 import type { ServiceRunner, ServiceSpec } from "../../port.ts";
 import { type Cause, NotAdopted, unguarded } from "../../resources.ts";
 import { reopen } from "../activators.ts";
+import { noteArmed } from "../armedtriggers.ts";
 import { createCgroup, isPopulated, killAll } from "../cgroup.ts";
 import { bootUnitsOfStart, tryBootUnits } from "../delegation/boottrial.ts";
 import { type Monitors, refusingPath } from "../delegation/command.ts";
@@ -27,7 +28,6 @@ import { foreignUnit, runs, startUnit, type UnitState, unitState, whyEnded } fro
 import { ownNameOf } from "../unitcgroups.ts";
 import { endingByStop } from "../unitstate.ts";
 import { watchMain, watchUnit } from "../watching.ts";
-import { noteArmed } from "./armedtriggers.ts";
 import { launchCommand } from "./command.ts";
 import type { Endings } from "./endings.ts";
 import { placeOf, type ServicePlaces } from "./places.ts";

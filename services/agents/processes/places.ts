@@ -1,6 +1,7 @@
 /** Where the services of a node are: their cgroups and their files. */
 import { existsSync, mkdirSync, readdirSync, rmdirSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { armedIn } from "../armedtriggers.ts";
 import { homeOf, isPopulated, removeCgroup } from "../cgroup.ts";
 import { LeftWork } from "../delegation/leftwork.ts";
 import { OpenStarts } from "../delegation/openstarts.ts";
@@ -24,7 +25,6 @@ import { OF_TASK, scopesOf, taggedScopes } from "../tags.ts";
 import { type UnguardedProcess, unguardedOf } from "../unguarded.ts";
 import { runs, type UnitState, unitStates } from "../unit.ts";
 import { forgetUnitCgroup, recallUnitCgroups, recordUnitCgroup, type UnitCgroup } from "../unitcgroups.ts";
-import { armedIn } from "./armedtriggers.ts";
 import { Endings } from "./endings.ts";
 import { StopCommands } from "./stopcommands.ts";
 

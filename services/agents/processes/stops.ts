@@ -4,6 +4,7 @@ import type { Millis } from "../../../consensus/core/types.ts";
 import { LeaseholdError, messageOf } from "../../../errors.ts";
 import { unguarded } from "../../resources.ts";
 import { close } from "../activators.ts";
+import { stopFormerTriggers } from "../armedtriggers.ts";
 import { emptyCgroup, isPopulated, killAll, processesIn, signalAll, waitEmpty } from "../cgroup.ts";
 import type { DelegationWatch } from "../delegation/command.ts";
 import type { ContainerWatch } from "../delegation/containerwatch.ts";
@@ -19,7 +20,6 @@ import type { Reservations } from "../reserved.ts";
 import { attempt, emptyMember, tagOf } from "../tags.ts";
 import { stateWithin, stopUnit, type UnitState, unitState } from "../unit.ts";
 import { ownNameOf, type UnitCgroup } from "../unitcgroups.ts";
-import { stopFormerTriggers } from "./armedtriggers.ts";
 import type { Endings } from "./endings.ts";
 import { type ServicePlaces, unitsIn } from "./places.ts";
 

@@ -297,3 +297,19 @@ for (const end of ["stop", "deadline", "stop that follows at once"])
     assert.equal((await driver.ask("stop")).value, null);
     assert.equal(await isArmed(), false);
   });
+
+test("R15: a timer that a skipped start has armed ends before its job is freed", async (t) => {
+  await machine.write("/etc/systemd/system/lost.timer", "[Timer]\nOnActiveSec=1h\n");
+  t.after(() => inUnits("systemctl stop lost.timer; rm lost.timer"));
+  const driver = await reserveLost(t, "[Service]\nType=oneshot\nExecStart=/bin/true\n", "top.service");
+  const isArmed = async () => (await machine.tryRun(["systemctl", "is-active", "lost.timer"])).status === 0;
+  const isArmedAfter = async (change: string) => {
+    await inUnits(change);
+    await driver.ask("reserve", { unit: "top.service", hard: true });
+    return isArmed();
+  };
+  await isArmedAfter("sed -i s/lost.service/lost.timer/ top.service");
+  assert.equal(await isArmedAfter("systemctl restart top"), true);
+  assert.equal(await isArmedAfter("sed -i /lost/d top.service"), false);
+  assert.equal(await has("/etc/systemd/system/lost.service.d"), false);
+});

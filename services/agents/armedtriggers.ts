@@ -3,11 +3,11 @@
  * then stays active, and would go on starting its job after the member's stop (G8).
  */
 import { appendFileSync, existsSync, readFileSync } from "node:fs";
-import type { Millis } from "../../../consensus/core/types.ts";
-import type { ServiceFiles } from "../files.ts";
-import { systemctl } from "../systemctl.ts";
-import { plainStates, runs, stateWithin } from "../unit.ts";
-import { startsAtBoot } from "../unitstate.ts";
+import type { Millis } from "../../consensus/core/types.ts";
+import type { ServiceFiles } from "./files.ts";
+import { systemctl } from "./systemctl.ts";
+import { plainStates, runs, stateWithin } from "./unit.ts";
+import { startsAtBoot } from "./unitstate.ts";
 
 export const armedIn = ({ armed }: ServiceFiles): string[] =>
   existsSync(armed) ? readFileSync(armed, "utf8").split("\n").filter(Boolean) : [];
@@ -31,8 +31,25 @@ export async function stopFormerTriggers(
   if (noted.length === 0) return;
   const { armed = [] } = await stateWithin(unit, timeout);
   const taken = [...armed, ...others().flatMap(armedIn)];
-  const former = noted.filter((each) => !taken.includes(each));
-  if (former.length === 0) return;
-  const active = [...(await plainStates(former))].filter(([, state]) => runs(state) && !startsAtBoot(state));
+  await disarm(
+    noted.filter((each) => !taken.includes(each)),
+    timeout,
+  );
+}
+
+/** Call it before these units are freed. A start that a standby has skipped has still started their triggers (R15). */
+export async function stopTriggersOf(units: readonly string[]): Promise<void> {
+  const isTemplate = (unit: string): boolean => unit.endsWith("@.service");
+  const plain = units.filter((unit) => !isTemplate(unit));
+  const states = plain.length === 0 ? [] : [...(await plainStates(plain)).values()];
+  const sockets = units.filter(isTemplate).map((unit) => unit.replace(/@\.service$/, ".socket"));
+  await disarm([...new Set([...states.flatMap(({ triggers }) => triggers), ...sockets])]);
+}
+
+async function disarm(triggers: readonly string[], timeout?: Millis): Promise<void> {
+  if (triggers.length === 0) return;
+  const active = [...(await plainStates(triggers))].filter(
+    ([, state]) => runs(state) && !startsAtBoot(state),
+  );
   if (active.length > 0) await systemctl(["stop", "--", ...active.map(([each]) => each)], timeout);
 }
