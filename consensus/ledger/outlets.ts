@@ -134,10 +134,18 @@ function placeOf(spec: FenceDeviceSpec): string {
   return `${address ?? agent} ${String(port ?? "").replace(USUAL_PORT, "")}\n${JSON.stringify(settings)}`;
 }
 
-const addressOf = ({ place }: OutletRecord): string | undefined => place.split("\n", 1)[0];
-
 /** They are the first list within the settings. */
 const optionsOf = ({ place }: OutletRecord): string | undefined => /,(\[\]|\[\[.*?"\]\])/.exec(place)?.[1];
+
+/** A device without `address` has its own in its options. */
+function addressOf(record: OutletRecord): string {
+  const option = (name: string) => new RegExp(`\\["${name}","(.*?)"\\]`).exec(optionsOf(record) ?? "")?.[1];
+  const [, host = "", port = ""] = /^(.*?)(?: (\d*))?$/m.exec(record.place)!;
+  const plainHost = (option("ip") ?? option("ipaddr") ?? host)
+    .toLowerCase()
+    .replace(/^(udp6:)?\[|[.\]]$/g, "");
+  return `${plainHost} ${port || (option("ipport") ?? "").replace(USUAL_PORT, "")}`;
+}
 
 /** These say how to talk to a device. Any other option may choose a machine behind it. */
 export const MANNER = new RegExp(
@@ -145,12 +153,9 @@ export const MANNER = new RegExp(
     "\\w*timeout|delay|power_wait|retry_on)$",
 );
 
-/** A device without `address` has its own in these. */
-const ADDRESS = /^ip(addr|port)?$/;
-
 const choicesOf = (record: OutletRecord): string =>
   [...(optionsOf(record) ?? "").matchAll(/\["(.*?)",".*?"\]/g)]
-    .flatMap(([option, name = ""]) => (MANNER.test(name) && !ADDRESS.test(name) ? [] : option))
+    .flatMap(([option, name = ""]) => (MANNER.test(name) ? [] : option))
     .join();
 
 /** Many devices take several spellings for one outlet. */

@@ -32,7 +32,15 @@ export function noteOwnStart(units: readonly string[], from: Millis, to: Millis)
 
 /** A program may exit with one of systemd's codes too. Only the journal tells, and it may lag. */
 async function isFailedSpawn(unit: string, pid: string): Promise<boolean> {
-  const query = ["--boot", "--quiet", "--output=cat", SPAWN_FAILED, `UNIT=${unit}`, `_PID=${pid}`];
+  const query = [
+    "--boot",
+    "--namespace=*",
+    "--quiet",
+    "--output=cat",
+    SPAWN_FAILED,
+    `UNIT=${unit}`,
+    `_PID=${pid}`,
+  ];
   for (const pause of JOURNAL_PAUSES) {
     await wait(pause);
     // Without a journal, nothing is excused.
@@ -50,10 +58,9 @@ export async function hasRunNothing(unit: string, state: UnitState): Promise<boo
   // systemd notes no start if it could not even fork.
   if (changedAt > (startedAt < own.from ? own.to : startedAt) + AT_ONCE_MS) return false;
   const { program, firstPid: pid } = unspawned;
-  if (pid !== undefined) {
-    if (spawns.get(unit)?.pid !== pid)
-      spawns.set(unit, { pid, hasFailed: isFailedSpawn(names[0] ?? unit, pid) });
-    return spawns.get(unit)!.hasFailed;
-  }
-  return program === undefined || (OF_SYSTEM.test(program) && !existsSync(program));
+  if (program !== undefined && OF_SYSTEM.test(program) && !existsSync(program)) return true;
+  if (pid === undefined) return program === undefined;
+  if (spawns.get(unit)?.pid !== pid)
+    spawns.set(unit, { pid, hasFailed: isFailedSpawn(names[0] ?? unit, pid) });
+  return spawns.get(unit)!.hasFailed;
 }

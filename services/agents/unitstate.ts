@@ -34,7 +34,7 @@ export interface UnitState {
   /** The kinds of which a command has failed in its last run, or may have, while its settings make that a success. */
   readonly hiddenFailures?: readonly StopKind[];
   /** Its last run looks as if systemd could execute none of its commands, or only not its first `program`. */
-  readonly unspawned?: { readonly program?: string; readonly firstPid?: string } | undefined;
+  readonly unspawned?: Readonly<Partial<Record<"program" | "firstPid", string | undefined>>> | undefined;
   /** The units of which one has paused it by `systemctl freeze`: its slices from the top, and itself. */
   readonly frozenBy?: readonly string[];
   /** It is a job with such commands. Its next run, or a reload of systemd, erases their result. */
@@ -354,10 +354,10 @@ function unspawnedIn(output: string): UnitState["unspawned"] {
   if (ran.length === 0) return property("Result", output) === "resources" && !wasUp(output) ? {} : undefined;
   const codeOf = (line = "") => / code=exited ; status=(2[0-4]\d)\b/.exec(line)?.[1];
   const code = codeOf(starts[0]);
-  if (code !== undefined && ran.every((line) => codeOf(line) === code))
-    return { firstPid: / ; pid=(\d+) ; code=/.exec(starts[0]!)?.[1] ?? "0" };
-  const program = / path=(\/\S+) /.exec(starts[0] ?? "")?.[1];
-  return code === "203" && starts.length === 1 && program !== undefined ? { program } : undefined;
+  const program = code === "203" && starts.length === 1 ? / path=(\/\S+) /.exec(starts[0]!)?.[1] : undefined;
+  const isAlike = code !== undefined && ran.every((line) => codeOf(line) === code);
+  const firstPid = isAlike ? (/ ; pid=(\d+) ; code=/.exec(starts[0]!)?.[1] ?? "0") : undefined;
+  return (program ?? firstPid) === undefined ? undefined : { program, firstPid };
 }
 
 /** How a server answers the signal that stops it. */

@@ -235,6 +235,24 @@ test("F10: tested outlets that a typing error exchanges are not used, until it i
   assert.deepEqual(known(), [null, null]);
 });
 
+test("F10: a doubt follows an address into the options, and into capitals", () => {
+  const revised = (name: string, device: object) =>
+    ({
+      nodes: [{ name: a, power: [[{ device: name, outlet: "" }]] }],
+      devices: [{ name, ...device }],
+    }) as unknown as ClusterDocument;
+  const first = revised("bmc", { type: "ipmi", address: "bmc1", port: 6230 });
+  const wrong = [recordOf(first, a, { device: "bmc", outlet: "" }, "wrong")];
+  const findingWith = (device: object) => {
+    const next = revised("idrac", { type: "agent", agent: "fence_ipmilan", ...device });
+    return findingOf(carriedInto(wrong, next, first), next, a, { device: "idrac", outlet: "" });
+  };
+  assert.equal(findingWith({ options: { ip: "bmc1", ipport: "6230" } }), "wrong");
+  assert.equal(findingWith({ port: 6230, options: { ipaddr: "bmc1" } }), "wrong");
+  assert.equal(findingWith({ address: "BMC1.", port: 6230 }), "wrong");
+  assert.equal(findingWith({ options: { ip: "bmc2", ipport: "6230" } }), null);
+});
+
 test("F10: devices that have their addresses only in their options are not taken for each other", () => {
   const { ledger } = cluster(2);
   const [one, two] = [

@@ -130,6 +130,7 @@ for (const [what, start, isFailed, cleanup = "/bin/false"] of [
   ["that exits with the same code as that", "/bin/sh -c 'exit 240'", true, "/bin/sh -c 'exit 240'"],
   ["whose program is missing", "/usr/bin/missing", false],
   ["whose environment is missing", "/bin/true\nEnvironmentFile=/missing", false],
+  ["with a journal of its own, whose user is missing", "/bin/true\nUser=missing\nLogNamespace=own", false],
   ["whose user is missing", "/bin/true\nUser=missing", false],
 ] as const)
   test(`G8: the failed cleanup of a server ${what} ${isFailed ? "counts" : "does not count"}`, async (t) => {
