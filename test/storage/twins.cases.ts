@@ -125,6 +125,25 @@ cp share/disk share/copy; mount --bind share again`);
     await stop(member);
   });
 
+test("X10: a writer of an image by another inode counts, and not one of a namesake", async (t) => {
+  await sh(`mkdir written other upper work overlay; truncate -s 16M written/disk other/disk
+for each in written other; do mkfs.ext4 -q $each/disk; done
+mount -t overlay none -o lowerdir=written,upperdir=upper,workdir=work overlay`);
+  t.after(() => sh("umount -l overlay"));
+  const member = memberOn("written.data", `${folder}/written/disk`);
+  const known = await identityIn(member);
+  const use = async () => (await runner.survey(member, { sought: [known], isKnown: true })).use ?? "";
+  await outsider(t, `exec 3>>${folder}/other/disk`);
+  assert.equal(await use(), "");
+  for (const file of [`${folder}/overlay/disk`, await attach("overlay/disk")]) {
+    const writer = await outsider(t, `exec 3>>${file}`);
+    assert.match(await use(), /in use by another path, by sleep/, file);
+    writer.kill();
+    await once(writer, "exit");
+  }
+  assert.equal(await use(), "");
+});
+
 test("X10: a Btrfs is found in another namespace, also by a node without /sys/fs", {
   skip: noBtrfs,
 }, async (t) => {

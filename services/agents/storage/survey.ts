@@ -31,7 +31,7 @@ import { devicesWithin, extentOf, extentOfMedium, isInFile, mediumOf } from "./m
 import { listMounts } from "./mounts.ts";
 import { isBtrfs, mountedPartsOf } from "./parts.ts";
 import { devicesWith } from "./signatures.ts";
-import { type Named, possibleTwinsOf, useByTwin } from "./twins.ts";
+import { mayBeImage, type Named, possibleTwinsOf, useByTwin } from "./twins.ts";
 import { deviceMounts, mountsOver, nameUsers, type User } from "./users.ts";
 
 export interface SurveyRequest {
@@ -152,7 +152,7 @@ async function survey(
   const twins: [Named, Disk[]][] = [];
   for (const known of sought) {
     const found = await possibleTwinsOf(known);
-    if (found.length > 0) twins.push([{ known, name }, found]);
+    if (found.length > 0 || mayBeImage({ known, name })) twins.push([{ known, name }, found]);
   }
   const at = mountOf(spec)?.at ?? "";
   if (elsewhere.length === 0 && twins.length === 0 && !lacksAgent) return seen;

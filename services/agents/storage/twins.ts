@@ -1,10 +1,10 @@
 /** A second gateway may show a disk with another id, or with none. Such a device is its *twin* (X10). */
-import { dirname } from "node:path";
+import { basename, dirname } from "node:path";
 import { type DiskIdentity, FIXED_NAME, lacksMount, mountedNameOf } from "../../disknames.ts";
 import type { Resource, ResourceSpec } from "../../port.ts";
 import { PHRASES, ResourceError } from "../../resources.ts";
 import type { Operation } from "../resources/agent.ts";
-import { type Disk, findSource, type Source } from "./disks.ts";
+import { type Disk, findSource, namesDisk, type Source } from "./disks.ts";
 import { usersOfBlocks } from "./diskusers.ts";
 import { identityOf } from "./identity.ts";
 import { namesIn } from "./kernelfiles.ts";
@@ -22,6 +22,9 @@ import {
 import { isBtrfs } from "./parts.ts";
 import { hadAnother, hidesMounts, mountedDevicesWith } from "./signatures.ts";
 import { mountsOver, nameUsers, type User, writersOf } from "./users.ts";
+
+/** Also of a device. */
+const SIZE = 'open(my $file, "<", $ARGV[0]) or exit 1; print sysseek($file, 0, 2) >> 9';
 
 const sizeOf = (number: string): string => attribute(`/sys/dev/block/${number}/size`);
 
@@ -82,6 +85,25 @@ async function usersOfTwin(twin: Disk, at: string, operation: Operation): Promis
   return mounts.some(({ mount }) => mount.isWritable) ? mounts : writersOf([twin.path], operation);
 }
 
+export const mayBeImage = ({ known, name }: Named): boolean =>
+  isBtrfs(known.fileSystem) ? name.startsWith("/") && !namesDisk(name) : known.medium.startsWith("file ");
+
+/** A second mount of a share may give the image another inode. It keeps its name, its size and its superblock. */
+async function writerOfImage(image: string, operation: Operation): Promise<string | null> {
+  const loops = namesIn("/sys/block").flatMap((name) =>
+    basename(attribute(`/sys/block/${name}/loop/backing_file`)) === basename(image) ? `/dev/${name}` : [],
+  );
+  const marksOf = async (file: string): Promise<string> => {
+    const found = await identityOf({ disk: null, image: file }, operation.run, { isMounted: true });
+    const size = await operation.run(["perl", "-e", SIZE, file]);
+    return `${found?.fileSystem} ${found?.mounts} ${size.output}`;
+  };
+  for (const writer of await writersOf([basename(image), ...loops], operation))
+    if ((await marksOf(writer.file)) === (await marksOf(image)))
+      return `its image may be in use by another path, by ${writer.text}`;
+  return null;
+}
+
 /** A clone that is in use soon has a superblock of its own, so a device that still reads like the disk is the disk. */
 export async function useByTwin(
   { known, name }: Named,
@@ -92,7 +114,7 @@ export async function useByTwin(
   const readSource = (source: Source) =>
     identityOf(source, operation.run, { isMounted: true }).catch(() => null);
   const read = (disk: Disk) => readSource({ disk, image: null });
-  if (twins.length === 0) return null;
+  if (twins.length === 0 && !mayBeImage({ known, name })) return null;
   const hasId = known.medium !== "";
   const meant = hasId ? sourceOf(known) : await findSource(name, operation.run);
   const place = hasId ? extentOfMedium(known.medium) : extentOfSource(meant);
@@ -125,7 +147,7 @@ export async function useByTwin(
         "If that is a snapshot, which does not differ from it yet, mount it read-only"
       );
   }
-  return null;
+  return meant.image === null ? null : writerOfImage(meant.image, operation);
 }
 
 /** The holder's own finding is no objection in a round (X9), so its start looks again. */

@@ -108,16 +108,21 @@ export async function mountsOver(extent: Extent, operation: Operation): Promise<
   return here.length > 0 ? here : (await mountsApart(operation)).filter(reaches);
 }
 
-/** Prints "PID NAME". It reads only the first descriptors, because a takeover waits and a server has thousands. */
+/**
+ * Prints "PID FD NAME" for the files with one of these paths or names. It reads only the first descriptors, because a
+ * takeover waits and a server has thousands.
+ */
 const WRITERS = String.raw`
 my %sought = map { $_ => 1 } @ARGV;
 opendir(my $proc, "/proc") or die "$!$/";
 for my $pid (grep { /^\d+$/ } readdir $proc) {
   opendir(my $folder, "/proc/$pid/fd") or next;
   for (1 .. 64) {
-    my $link = "/proc/$pid/fd/" . (readdir($folder) // last);
-    next unless $sought{readlink $link} && (lstat $link)[2] & 0200 && open(my $name, "<", "/proc/$pid/comm");
-    print "$pid ", <$name>;
+    my $fd = readdir($folder) // last;
+    my $file = readlink("/proc/$pid/fd/$fd") // next;
+    next unless $sought{$file} || $file =~ m{^/} && $sought{$file =~ s{.*/}{}sr};
+    next unless (lstat "/proc/$pid/fd/$fd")[2] & 0200 && open(my $name, "<", "/proc/$pid/comm");
+    print "$pid $fd ", <$name>;
     last;
   }
 }`;
@@ -149,12 +154,17 @@ export async function usersOfUnmounted({ run }: Operation): Promise<User[]> {
 /** These open a disk for writing in order to send it commands. */
 const WATCHES_DISKS = /^(multipathd?|smartd|smartctl|udisksd|sg_\w+|mpathpersist)$/;
 
-/** Programs such as dd write to a device without claiming it. */
-export async function writersOf(paths: readonly string[], { run }: Operation): Promise<User[]> {
+/** `file` leads to what it has open, also in another namespace. */
+type Writer = User & { readonly file: string };
+
+/** Programs such as dd write to a device without claiming it. A bare name stands for each file that has it. */
+export async function writersOf(paths: readonly string[], { run }: Operation): Promise<Writer[]> {
   if (paths.length === 0) return [];
   const output = await succeed("the search for writers", run(["perl", "-e", WRITERS, ...paths]));
-  return [...output.matchAll(/^(\d+) (.*)/gm)].flatMap(([, pid, program = ""]) =>
-    WATCHES_DISKS.test(program) ? [] : { text: `${plain(program)} (pid ${pid}), which writes to it` },
+  return [...output.matchAll(/^(\d+) (\d+) (.*)/gm)].flatMap(([, pid, fd, program = ""]) =>
+    WATCHES_DISKS.test(program)
+      ? []
+      : { text: `${plain(program)} (pid ${pid}), which writes to it`, file: `/proc/${pid}/fd/${fd}` },
   );
 }
 
