@@ -2,12 +2,15 @@
  * Notes the timers, paths and sockets among the parts of a member. An edit can take one out of the unit. It
  * then stays active, and would go on starting its job after the member's stop (G8).
  */
-import { appendFileSync, existsSync, readFileSync } from "node:fs";
+import { appendFileSync, existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
 import type { Millis } from "../../consensus/core/types.ts";
-import type { ServiceFiles } from "./files.ts";
+import { ARMED, DROP_IN, filesOf, type ServiceFiles } from "./files.ts";
 import { systemctl } from "./systemctl.ts";
-import { plainStates, runs, stateWithin } from "./unit.ts";
+import { attempt } from "./tags.ts";
+import { plainStates, runs, stateWithin, type UnitState } from "./unit.ts";
 import { startsAtBoot } from "./unitstate.ts";
+
+const ENDING = `.env${ARMED}`;
 
 export const armedIn = ({ armed }: ServiceFiles): string[] =>
   existsSync(armed) ? readFileSync(armed, "utf8").split("\n").filter(Boolean) : [];
@@ -30,26 +33,60 @@ export async function stopFormerTriggers(
   const noted = armedIn(files);
   if (noted.length === 0) return;
   const { armed = [] } = await stateWithin(unit, timeout);
-  const taken = [...armed, ...others().flatMap(armedIn)];
-  await disarm(
-    noted.filter((each) => !taken.includes(each)),
-    timeout,
+  const former = noted.filter((each) => !armed.includes(each));
+  await disarm(former, (each) => others().flatMap(armedIn).includes(each), timeout);
+}
+
+/**
+ * A start that a standby has skipped has still started the unit's triggers, and an edit may lead those to other work
+ * (R15). Stops the `present` and the former ones of all members that do not run here.
+ */
+export async function stopIdleTriggers(
+  folder: string,
+  present: ReadonlyMap<string, readonly string[]>,
+  inUse: readonly string[],
+): Promise<void> {
+  const noted = readdirSync(folder).flatMap((file) =>
+    file.endsWith(ENDING) ? file.slice(0, -ENDING.length) : [],
   );
+  const names = [...new Set([...noted, ...present.keys()])];
+  const isIdle = (name: string): boolean =>
+    !inUse.includes(name) && !existsSync(filesOf(folder, name).permit);
+  const triggersOf = (name: string) => [...armedIn(filesOf(folder, name)), ...(present.get(name) ?? [])];
+  // A start may begin while systemd is asked.
+  const isTaken = (unit: string): boolean =>
+    names.some((name) => !isIdle(name) && triggersOf(name).includes(unit));
+  await disarm([...new Set(names.filter(isIdle).flatMap(triggersOf))], isTaken);
+  for (const name of names.filter(isIdle)) {
+    rmSync(filesOf(folder, name).armed, { force: true });
+    // A full folder must not keep a unit from its reservation.
+    attempt(() => noteArmed(filesOf(folder, name), present.get(name) ?? []), undefined);
+  }
 }
 
-/** Call it before these units are freed. A start that a standby has skipped has still started their triggers (R15). */
-export async function stopTriggersOf(units: readonly string[]): Promise<void> {
-  const isTemplate = (unit: string): boolean => unit.endsWith("@.service");
-  const plain = units.filter((unit) => !isTemplate(unit));
-  const states = plain.length === 0 ? [] : [...(await plainStates(plain)).values()];
-  const sockets = units.filter(isTemplate).map((unit) => unit.replace(/@\.service$/, ".socket"));
-  await disarm([...new Set([...states.flatMap(({ triggers }) => triggers), ...sockets])]);
-}
-
-async function disarm(triggers: readonly string[], timeout?: Millis): Promise<void> {
+async function disarm(
+  triggers: readonly string[],
+  isTaken: (unit: string) => boolean,
+  timeout?: Millis,
+): Promise<void> {
   if (triggers.length === 0) return;
-  const active = [...(await plainStates(triggers))].filter(
-    ([, state]) => runs(state) && !startsAtBoot(state),
-  );
-  if (active.length > 0) await systemctl(["stop", "--", ...active.map(([each]) => each)], timeout);
+  const active: string[] = [];
+  for (const [unit, state] of await plainStates(triggers))
+    if (runs(state) && !(await isMachines(state))) active.push(unit);
+  const free = active.filter((unit) => !isTaken(unit));
+  if (free.length > 0) await systemctl(["stop", "--", ...free], timeout);
+}
+
+/** Whether the boot starts it, also by way of units that are no members. */
+async function isMachines(trigger: UnitState): Promise<boolean> {
+  const seen = new Set<string>();
+  for (let states = [trigger]; !states.some(startsAtBoot);) {
+    const wanters = new Set(states.flatMap(({ wantedBy }) => wantedBy)).difference(seen);
+    if (wanters.size === 0) return false;
+    for (const unit of wanters) seen.add(unit);
+    states = [...(await plainStates([...wanters])).values()].filter(
+      ({ dropIns }) => !dropIns.some((file) => file.endsWith(`/${DROP_IN}`)),
+    );
+  }
+  return true;
 }

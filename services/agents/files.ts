@@ -39,6 +39,8 @@ export interface ServiceFiles {
   readonly output: string;
 }
 
+/** A unit's reservation. It sorts after `override.conf`, which `systemctl edit` writes. */
+export const DROP_IN = "zz-leasehold.conf";
 export const STARTED_UNITS = ".started-units";
 export const CONTAINERS = ".containers";
 /** After that file's name: the list for the guard, with `ENGINE NAME-OR-ID PID` in each line. */

@@ -19,8 +19,8 @@ import {
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis } from "../../consensus/core/types.ts";
-import { stopTriggersOf } from "./armedtriggers.ts";
-import { bootMarkIn, filesOf, groupOf } from "./files.ts";
+import { stopIdleTriggers } from "./armedtriggers.ts";
+import { bootMarkIn, DROP_IN, filesOf, groupOf } from "./files.ts";
 import { hasCleanedUp, resetFailed } from "./processless.ts";
 import { listMounts } from "./storage/mounts.ts";
 import { hasSystemd, RUNTIME_UNITS } from "./systemctl.ts";
@@ -52,8 +52,6 @@ const FOLDERS = ["/etc/systemd/system", RUNTIME_UNITS] as const;
 /** Has a copy, which applies once `systemctl revert` or Puppet has removed the drop-in. Neither looks here. */
 const SPARES = "/run/systemd/system.attached";
 const RESTORE_MS = 10_000;
-/** Sorts after `override.conf`, which `systemctl edit` writes. */
-const DROP_IN = "zz-leasehold.conf";
 /** The drop-in that earlier builds wrote for each start. */
 const LEGACY_DROP_IN = "90-leasehold.conf";
 /** Added to systemd's timeouts, so that Leasehold's own expire first and are reported. */
@@ -171,6 +169,7 @@ export class Reservations {
         partOf(each, template, { isOnDemand: true }),
       ),
     ]);
+    const [disarming] = await Promise.allSettled([this.#stopIdleTriggers(units, states, inUse)]);
     this.#wanted = new Map([...parts, ...units].map((each) => [each.unit, each]));
     const all = new Map([...states].flatMap(([unit, state]) => [[unit, state] as const, ...state.parts]));
     this.#behind = await behindDaemon(all, unitStates).catch(() => null);
@@ -184,16 +183,16 @@ export class Reservations {
       aliasLine(unit),
       ...(states.get(unit)?.loaded === false ? [`=${filesOf(this.#runtimeDirectory, name).permit}\n`] : []),
     ]);
-    const freed = dropInsWith(`ConditionPathExists=${this.#runtimeDirectory}/`).filter(
-      ({ unit, text }) => !kept.has(unit) && !marks.some((mark) => text.includes(mark)),
-    );
-    await stopTriggersOf([...new Set(freed.map(({ unit }) => unit))]);
-    // A newer revision may have come meanwhile.
-    for (const { unit, file } of freed) if (!this.#wanted.has(unit)) removeDropIn(file);
-    changed ||= freed.length > 0;
-    if (!changed) return;
-    if (reloadAfter > 0) await sleep(reloadAfter);
-    await this.#reload();
+    for (const { unit, file, text } of dropInsWith(`ConditionPathExists=${this.#runtimeDirectory}/`)) {
+      // A trigger that has not stopped could start what is freed.
+      if (disarming.status === "rejected" || kept.has(unit) || marks.some((mark) => text.includes(mark)))
+        continue;
+      removeDropIn(file);
+      changed = true;
+    }
+    if (changed && reloadAfter > 0) await sleep(reloadAfter);
+    if (changed) await this.#reload();
+    if (disarming.status === "rejected") throw disarming.reason;
   }
 
   /**
@@ -213,6 +212,20 @@ export class Reservations {
     const again = written.length > 0 || !read;
     await (again ? this.#reload() : this.#reloading);
     return again;
+  }
+
+  /** What starts the unit itself is left to `activators.ts`. */
+  #stopIdleTriggers(
+    units: readonly Reservation[],
+    states: ReadonlyMap<string, UnitState>,
+    inUse: ReadonlySet<string>,
+  ): Promise<void> {
+    const present = units.map(({ unit, name }): [string, string[]] => {
+      const { armed = [], triggers = [] } = states.get(unit) ?? {};
+      return [name, armed.filter((each) => !triggers.includes(each))];
+    });
+    const running = units.flatMap(({ unit, name }) => (inUse.has(unit) ? name : []));
+    return stopIdleTriggers(this.#runtimeDirectory, new Map(present), running);
   }
 
   #noteCleanup(unit: string, state: UnitState | undefined): void {

@@ -30,8 +30,8 @@ test("X10, X12: a second id hides neither the disk nor its mount, and a clone is
     return (await runner.survey(member, { sought: [known], isKnown: true }).finally(() => sh("umount gate")))
       .use;
   };
-  // Twice, or its superblock would equal the disk's after one mount of each within a second.
-  for (const _ of [1, 2]) assert.equal(await useWith(clone), undefined);
+  // More often than the disk, or their superblocks could be equal within a second.
+  for (const _ of [1, 2, 3]) assert.equal(await useWith(clone), undefined);
   assert.match((await useWith(second)) ?? "", /in use under another id/);
   await sh(`mount ${second} gate; sync -f gate`);
   const writer = spawn("sleep", ["60"], { cwd: `${folder}/gate` });
@@ -125,23 +125,22 @@ cp share/disk share/copy; mount --bind share again`);
     await stop(member);
   });
 
-test("X10: a writer of an image by another inode counts, and not one of a namesake", async (t) => {
-  await sh(`mkdir written other upper work overlay; truncate -s 16M written/disk other/disk
-for each in written other; do mkfs.ext4 -q $each/disk; done
-mount -t overlay none -o lowerdir=written,upperdir=upper,workdir=work overlay`);
-  t.after(() => sh("umount -l overlay"));
+test("X10: a writer of a file that reads like the image counts, and not one of a mere namesake", async (t) => {
+  await sh(`mkdir written other pipe alike; truncate -s 16M written/disk other/disk; mkfifo pipe/disk
+for each in written other; do mkfs.ext4 -q $each/disk; done; cp written/disk alike`);
   const member = memberOn("written.data", `${folder}/written/disk`);
   const known = await identityIn(member);
-  const use = async () => (await runner.survey(member, { sought: [known], isKnown: true })).use ?? "";
-  await outsider(t, `exec 3>>${folder}/other/disk`);
-  assert.equal(await use(), "");
-  for (const file of [`${folder}/overlay/disk`, await attach("overlay/disk")]) {
-    const writer = await outsider(t, `exec 3>>${file}`);
-    assert.match(await use(), /in use by another path, by sleep/, file);
+  const survey = () => runner.survey(member, { sought: [known], isKnown: true });
+  const namesakes = `exec 3>>${folder}/other/disk 4<>${folder}/pipe/disk`;
+  await outsider(t, namesakes);
+  assert.deepEqual([(await survey()).use, (await survey()).doubt], [undefined, undefined]);
+  for (const file of [`${folder}/alike/disk`, await attach("alike/disk")]) {
+    const writer = await outsider(t, `${namesakes} 5>>${file}`);
+    assert.match((await survey()).use ?? "", /in use by another path, by (sleep|sh)/, file);
     writer.kill();
     await once(writer, "exit");
   }
-  assert.equal(await use(), "");
+  assert.equal((await survey()).use, undefined);
 });
 
 test("X10: a Btrfs is found in another namespace, also by a node without /sys/fs", {

@@ -113,17 +113,16 @@ export async function mountsOver(extent: Extent, operation: Operation): Promise<
  * takeover waits and a server has thousands.
  */
 const WRITERS = String.raw`
-my %sought = map { $_ => 1 } @ARGV;
+my (%sought, %seen) = map { $_ => 1 } @ARGV;
 opendir(my $proc, "/proc") or die "$!$/";
 for my $pid (grep { /^\d+$/ } readdir $proc) {
   opendir(my $folder, "/proc/$pid/fd") or next;
   for (1 .. 64) {
     my $fd = readdir($folder) // last;
     my $file = readlink("/proc/$pid/fd/$fd") // next;
-    next unless $sought{$file} || $file =~ m{^/} && $sought{$file =~ s{.*/}{}sr};
+    next unless $sought{$file} || $file =~ m{^/} && $sought{$file =~ s{.*/}{}sr} && -f "/proc/$pid/fd/$fd";
     next unless (lstat "/proc/$pid/fd/$fd")[2] & 0200 && open(my $name, "<", "/proc/$pid/comm");
-    print "$pid $fd ", <$name>;
-    last;
+    print "$pid $fd ", <$name> unless $seen{"$pid $file"}++;
   }
 }`;
 

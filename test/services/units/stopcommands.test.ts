@@ -299,18 +299,39 @@ for (const end of ["stop", "deadline", "stop that follows at once"])
     assert.equal(await isArmed(), false);
   });
 
-test("R15: a timer that a skipped start has armed ends before its job is freed", async (t) => {
+for (const [what, change] of [
+  ["takes it out", "sed -i /lost/d top.service"],
+  ["gives its job a step", "printf '[Unit]\\nWants=once.service\\n' >>lost.service"],
+] as const)
+  test(`R15: a timer that a skipped start has armed ends when an edit ${what}`, async (t) => {
+    await machine.write("/etc/systemd/system/lost.timer", "[Timer]\nOnActiveSec=1h\nUnit=lost.target\n");
+    await machine.write(
+      "/etc/systemd/system/lost.target",
+      "[Unit]\nPartOf=top.service\nWants=lost.service\n",
+    );
+    t.after(() => inUnits("systemctl stop lost.timer; rm lost.timer lost.target"));
+    const job = "[Unit]\nPartOf=top.service\n[Service]\nType=oneshot\nExecStart=/bin/true\n";
+    const driver = await reserveLost(t, job, "top.service");
+    const isArmed = async () => (await machine.tryRun(["systemctl", "is-active", "lost.timer"])).status === 0;
+    const edit = (line: string) =>
+      inUnits(line).then(() => driver.ask("reserve", { unit: "top.service", hard: true }));
+    await edit("sed -i s/lost.service/lost.timer/ top.service");
+    await machine.run(["systemctl", "restart", "top"]);
+    assert.equal(await isArmed(), true);
+    await edit(change);
+    assert.equal(await isArmed(), false);
+  });
+
+test("R15: a timer that has passed to a service of the boot goes on", async (t) => {
   await machine.write("/etc/systemd/system/lost.timer", "[Timer]\nOnActiveSec=1h\n");
-  t.after(() => inUnits("systemctl stop lost.timer; rm lost.timer"));
+  const own =
+    "[Unit]\nWants=lost.timer\n[Service]\nExecStart=sleep 1000\n[Install]\nWantedBy=multi-user.target\n";
+  t.after(() => inUnits("systemctl disable --now own; systemctl stop lost.timer; rm lost.timer own.service"));
   const driver = await reserveLost(t, "[Service]\nType=oneshot\nExecStart=/bin/true\n", "top.service");
-  const isArmed = async () => (await machine.tryRun(["systemctl", "is-active", "lost.timer"])).status === 0;
-  const isArmedAfter = async (change: string) => {
-    await inUnits(change);
-    await driver.ask("reserve", { unit: "top.service", hard: true });
-    return isArmed();
-  };
-  await isArmedAfter("sed -i s/lost.service/lost.timer/ top.service");
-  assert.equal(await isArmedAfter("systemctl restart top"), true);
-  assert.equal(await isArmedAfter("sed -i /lost/d top.service"), false);
-  assert.equal(await has("/etc/systemd/system/lost.service.d"), false);
+  await inUnits("sed -i s/lost.service/lost.timer/ top.service");
+  await driver.ask("reserve", { unit: "top.service", hard: true });
+  await machine.write("/etc/systemd/system/own.service", own);
+  await inUnits("sed -i /lost/d top.service; systemctl enable --now own");
+  await driver.ask("reserve", { unit: "top.service", hard: true });
+  assert.equal(await machine.run(["systemctl", "is-active", "lost.timer"]), "active\n");
 });
