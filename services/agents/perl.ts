@@ -52,6 +52,7 @@ export const SYSTEM_CALLS = {
   prlimit: numberOf(302, 340, 369, 325, 334, 261),
   sendmsg: numberOf(46, 370, 296, 341, 370, 211),
   recvmsg: numberOf(47, 372, 297, 342, 372, 212),
+  statx: numberOf(332, 383, 397, 383, 379, 291),
 };
 export const CLOCK_CALL = String(SYSTEM_CALLS.clock);
 

@@ -23,6 +23,7 @@ import {
   noBtrfs,
   noXfs,
   withId,
+  writeTable,
 } from "./loops.ts";
 
 test("X10: a start mounts only the disk that its round has looked for", async () => {
@@ -314,11 +315,6 @@ test("X5: a line in fstab is known by the disk's identity while the member's nam
     assert.match((await runner.probe(member))?.why ?? "", /remove that line/);
   }
 });
-
-/** The command for a DOS table with one Linux partition from sector 2048 on. */
-const writeTable = (image: string, megabytes: number, id = 0): string =>
-  `perl -e 'print pack("x440 V x6 C x3 V V x48 n", ${id}, 0x83, 2048, ${megabytes} << 11, 0x55aa)' |
-    dd of=${image} conv=notrunc status=none`;
 
 test("a start reads a partition that another node has grown", { skip: isContainer }, async (t) => {
   const table = (megabytes: number) => writeTable("grown.img", megabytes);

@@ -57,3 +57,8 @@ export async function withId(t: TestContext, device: string, id: string): Promis
 echo naa.${id} >${own}/wwid; mount --bind ${own} ${real}`);
   t.after(() => sh(`umount ${real}`));
 }
+
+/** The command for a DOS table with one Linux partition from sector 2048 on. */
+export const writeTable = (image: string, megabytes: number, id = 0): string =>
+  `perl -e 'print pack("x440 V x6 C x3 V V x48 n", ${id}, 0x83, 2048, ${megabytes} << 11, 0x55aa)' |
+    dd of=${image} conv=notrunc status=none`;

@@ -3,6 +3,7 @@ import { readlinkSync } from "node:fs";
 import type { Operation } from "../resources/agent.ts";
 import { type Disk, isClaimed, loopsOn } from "./disks.ts";
 import {
+  attribute,
   describeSharedId,
   devicesWithin,
   type Extent,
@@ -13,6 +14,7 @@ import {
 } from "./media.ts";
 import { listMounts } from "./mounts.ts";
 import { isSharedInGroup, type Place } from "./ownmount.ts";
+import { pathOf } from "./signatures.ts";
 import { mountsOver, nameUsers, type User, usersOf, usersOfUnmounted, writersOf } from "./users.ts";
 
 /** The kernel's first PID namespace always has this number. */
@@ -57,8 +59,15 @@ export async function usersOfBlocks(
   for (const each of devices)
     if (await isClaimed(each, operation)) return usersOfClaimed(each, at, operation);
   const image = isImage ? fileOf(blocks) : null;
-  return writersOf([...devices.map(({ path }) => path), ...(image === null ? [] : [image])], operation);
+  const paths = devices.flatMap(({ number, path }) => [path, ...wholeDiskOf(number)]);
+  return writersOf([...new Set(paths), ...(image === null ? [] : [image])], operation);
 }
+
+/** A restore of the whole disk overwrites its partitions. */
+const wholeDiskOf = (number: string): string[] =>
+  attribute(`/sys/dev/block/${number}/partition`) === ""
+    ? []
+    : [pathOf(attribute(`/sys/dev/block/${number}/../dev`)) ?? []].flat();
 
 async function usersOfClaimed({ number, path }: Disk, at: string, operation: Operation): Promise<User[]> {
   const found = [...(await usersOf(at, number, operation)), ...(await writersOf([path], operation))];

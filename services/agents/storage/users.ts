@@ -3,6 +3,7 @@ import { dirname, join } from "node:path";
 import { processesIn } from "../cgroup.ts";
 import { plain } from "../checks/answers.ts";
 import { groupOf } from "../files.ts";
+import { SYSTEM_CALLS } from "../perl.ts";
 import { type Operation, succeed } from "../resources/agent.ts";
 import { devicesOf } from "./disks.ts";
 import { namesIn, textOf } from "./kernelfiles.ts";
@@ -109,19 +110,29 @@ export async function mountsOver(extent: Extent, operation: Operation): Promise<
 }
 
 /**
- * Prints "PID FD NAME" for the files with one of these paths or names. It reads only the first descriptors, because a
- * takeover waits and a server has thousands.
+ * Prints "PID FD NAME" for the files that have one of these names, or are what one of these paths means. A chroot or a
+ * container has other paths for a device. AT_STATX_DONT_SYNC keeps a dead file server from blocking the search. It
+ * reads only the first descriptors, because a takeover waits and a server has thousands.
  */
 const WRITERS = String.raw`
-my (%sought, %seen) = map { $_ => 1 } @ARGV;
+sub identity {
+  my ($path, $found) = ($_[0], "\0" x 256);
+  syscall(${SYSTEM_CALLS.statx}, -100, $path, 0x4000, 0x101, $found) == 0 or return;
+  my ($mode, $inode, $device, $below) = unpack('@28 S @32 a8 @128 a8 a8', $found);
+  return $mode >> 12 == 6 ? "device $device" : $mode >> 12 == 8 ? "file $below $inode" : ();
+}
+my %sought = map { $_ => 1 } @ARGV, map { identity($_) } grep { m{^/} } @ARGV;
+my %seen;
 opendir(my $proc, "/proc") or die "$!$/";
 for my $pid (grep { /^\d+$/ } readdir $proc) {
   opendir(my $folder, "/proc/$pid/fd") or next;
   for (1 .. 64) {
     my $fd = readdir($folder) // last;
-    my $file = readlink("/proc/$pid/fd/$fd") // next;
-    next unless $sought{$file} || $file =~ m{^/} && $sought{$file =~ s{.*/}{}sr} && -f "/proc/$pid/fd/$fd";
-    next unless (lstat "/proc/$pid/fd/$fd")[2] & 0200 && open(my $name, "<", "/proc/$pid/comm");
+    my $link = "/proc/$pid/fd/$fd";
+    my $file = readlink($link) // next;
+    next unless $file =~ m{^/} && (lstat $link)[2] & 0200;
+    next unless $sought{$file} || grep { $sought{$_} || /^file/ && $sought{$file =~ s{.*/}{}sr} } identity($link);
+    open(my $name, "<", "/proc/$pid/comm") or next;
     print "$pid $fd ", <$name> unless $seen{"$pid $file"}++;
   }
 }`;
