@@ -3,11 +3,13 @@
  * then stays active, and would go on starting its job after the member's stop (G8).
  */
 import { appendFileSync, existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { isDeepStrictEqual } from "node:util";
 import type { Millis } from "../../consensus/core/types.ts";
 import { ARMED, DROP_IN, filesOf, type ServiceFiles } from "./files.ts";
 import { systemctl } from "./systemctl.ts";
 import { attempt } from "./tags.ts";
 import { plainStates, runs, stateWithin, type UnitState } from "./unit.ts";
+import { hasUnitCgroup } from "./unitcgroups.ts";
 import { startsAtBoot } from "./unitstate.ts";
 
 const ENDING = `.env${ARMED}`;
@@ -44,20 +46,20 @@ export async function stopFormerTriggers(
 export async function stopIdleTriggers(
   folder: string,
   present: ReadonlyMap<string, readonly string[]>,
-  inUse: readonly string[],
 ): Promise<void> {
   const noted = readdirSync(folder).flatMap((file) =>
     file.endsWith(ENDING) ? file.slice(0, -ENDING.length) : [],
   );
   const names = [...new Set([...noted, ...present.keys()])];
   const isIdle = (name: string): boolean =>
-    !inUse.includes(name) && !existsSync(filesOf(folder, name).permit);
+    !hasUnitCgroup(folder, name) && !existsSync(filesOf(folder, name).permit);
   const triggersOf = (name: string) => [...armedIn(filesOf(folder, name)), ...(present.get(name) ?? [])];
   // A start may begin while systemd is asked.
   const isTaken = (unit: string): boolean =>
     names.some((name) => !isIdle(name) && triggersOf(name).includes(unit));
   await disarm([...new Set(names.filter(isIdle).flatMap(triggersOf))], isTaken);
   for (const name of names.filter(isIdle)) {
+    if (isDeepStrictEqual(armedIn(filesOf(folder, name)), present.get(name))) continue;
     rmSync(filesOf(folder, name).armed, { force: true });
     // A full folder must not keep a unit from its reservation.
     attempt(() => noteArmed(filesOf(folder, name), present.get(name) ?? []), undefined);

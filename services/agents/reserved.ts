@@ -25,7 +25,7 @@ import { hasCleanedUp, resetFailed } from "./processless.ts";
 import { listMounts } from "./storage/mounts.ts";
 import { hasSystemd, RUNTIME_UNITS } from "./systemctl.ts";
 import { tagOf } from "./tags.ts";
-import { isOver, reloadSystemd, type UnitState, unitStates } from "./unit.ts";
+import { isOver, reloadSystemd, runs, type UnitState, unitStates } from "./unit.ts";
 import { behindDaemon } from "./unitorder.ts";
 import { isPlainTask, onlyTidies } from "./unitstate.ts";
 
@@ -115,6 +115,8 @@ export class Reservations {
   readonly #ownNames = new Map<string, string>();
   /** Units that wait for the daemon; null: not known. */
   #behind: ReadonlySet<string> | null = null;
+  /** By member, the triggers among its parts. Null before the first look. */
+  #triggers: ReadonlyMap<string, readonly string[]> | null = null;
   #reloading: Promise<void> = Promise.resolve();
   /** The reload that has not begun yet. */
   #queued: Promise<void> | null = null;
@@ -132,11 +134,12 @@ export class Reservations {
     clearInterval(this.#restoring);
   }
 
-  /** A spare does not outlast the boot. */
+  /** A spare does not outlast the boot, and nothing tells of a start that systemd has skipped. */
   async #restore(): Promise<void> {
     const lost = dropInsWith(`=${this.#runtimeDirectory}`, [SPARES]).filter(({ unit }) => !isReserved(unit));
     for (const { unit, text } of lost) writeDropIn(unit, text);
     if (lost.length > 0) await this.#reload();
+    if (this.#triggers !== null) await stopIdleTriggers(this.#runtimeDirectory, this.#triggers);
   }
 
   /**
@@ -169,7 +172,10 @@ export class Reservations {
         partOf(each, template, { isOnDemand: true }),
       ),
     ]);
-    const [disarming] = await Promise.allSettled([this.#stopIdleTriggers(units, states, inUse)]);
+    this.#triggers = new Map(
+      units.map(({ unit, name }) => [name, triggersAmong(states.get(unit), inUse.has(unit))]),
+    );
+    const [disarming] = await Promise.allSettled([stopIdleTriggers(this.#runtimeDirectory, this.#triggers)]);
     this.#wanted = new Map([...parts, ...units].map((each) => [each.unit, each]));
     const all = new Map([...states].flatMap(([unit, state]) => [[unit, state] as const, ...state.parts]));
     this.#behind = await behindDaemon(all, unitStates).catch(() => null);
@@ -212,20 +218,6 @@ export class Reservations {
     const again = written.length > 0 || !read;
     await (again ? this.#reload() : this.#reloading);
     return again;
-  }
-
-  /** What starts the unit itself is left to `activators.ts`. */
-  #stopIdleTriggers(
-    units: readonly Reservation[],
-    states: ReadonlyMap<string, UnitState>,
-    inUse: ReadonlySet<string>,
-  ): Promise<void> {
-    const present = units.map(({ unit, name }): [string, string[]] => {
-      const { armed = [], triggers = [] } = states.get(unit) ?? {};
-      return [name, armed.filter((each) => !triggers.includes(each))];
-    });
-    const running = units.flatMap(({ unit, name }) => (inUse.has(unit) ? name : []));
-    return stopIdleTriggers(this.#runtimeDirectory, new Map(present), running);
   }
 
   #noteCleanup(unit: string, state: UnitState | undefined): void {
@@ -308,6 +300,12 @@ export class Reservations {
     return this.#queued;
   }
 }
+
+/** What starts the unit itself is left to `activators.ts`, and a run from before the reservation to its operator. */
+const triggersAmong = (state: UnitState | undefined, isInUse: boolean): string[] =>
+  state === undefined || (runs(state) && !isInUse)
+    ? []
+    : (state.armed ?? []).filter((each) => !state.triggers.includes(each));
 
 /** systemd shows only the value in force, which may be the reservation's. */
 function hasOwnStartTimeout({ path = "", dropIns = [] }: Partial<UnitState>): boolean {

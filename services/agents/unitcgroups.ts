@@ -1,5 +1,5 @@
 /** Records each unit's cgroups in a file, so that a restarted daemon finds them. */
-import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 
 export interface UnitCgroup {
@@ -20,6 +20,9 @@ export function recordUnitCgroup(folder: string, name: string, place: UnitCgroup
   const lines = [place, ...place.parts].map(({ unit, cgroup }) => `${unit}\n${cgroup}\n`);
   writeFileSync(join(folder, name + ENDING), lines.join(""), { mode: 0o600 });
 }
+
+export const hasUnitCgroup = (folder: string, name: string): boolean =>
+  existsSync(join(folder, name + ENDING));
 
 export function forgetUnitCgroup(folder: string, name: string): void {
   rmSync(join(folder, name + ENDING), { force: true });

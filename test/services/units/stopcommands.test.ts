@@ -300,10 +300,11 @@ for (const end of ["stop", "deadline", "stop that follows at once"])
   });
 
 for (const [what, change] of [
-  ["takes it out", "sed -i /lost/d top.service"],
-  ["gives its job a step", "printf '[Unit]\\nWants=once.service\\n' >>lost.service"],
+  ["an edit takes it out", "sed -i /lost/d top.service"],
+  ["nothing else happens", null],
+  ["an edit gives its job a step", "printf '[Unit]\\nWants=once.service\\n' >>lost.service"],
 ] as const)
-  test(`R15: a timer that a skipped start has armed ends when an edit ${what}`, async (t) => {
+  test(`R15: a timer that a skipped start has armed ends when ${what}`, async (t) => {
     await machine.write("/etc/systemd/system/lost.timer", "[Timer]\nOnActiveSec=1h\nUnit=lost.target\n");
     await machine.write(
       "/etc/systemd/system/lost.target",
@@ -316,9 +317,12 @@ for (const [what, change] of [
     const edit = (line: string) =>
       inUnits(line).then(() => driver.ask("reserve", { unit: "top.service", hard: true }));
     await edit("sed -i s/lost.service/lost.timer/ top.service");
-    await machine.run(["systemctl", "restart", "top"]);
-    assert.equal(await isArmed(), true);
-    await edit(change);
+    // The node's own look may come between the two calls.
+    const arming =
+      "for i in 1 2; do systemctl restart top; systemctl is-active lost.timer && exit; done; exit 1";
+    await machine.run(["sh", "-c", arming]);
+    if (change === null) await until("its stop", async () => !(await isArmed()));
+    else await edit(change);
     assert.equal(await isArmed(), false);
   });
 
