@@ -105,16 +105,9 @@ export function writeEnvironment(files: ServiceFiles, environment: Readonly<Reco
 
 export const forbidStart = ({ permit }: ServiceFiles): void => rmSync(permit, { force: true });
 
-export function forgetStart({
-  environment,
-  starting,
-  runs,
-  stopCommands,
-  armed,
-  lapsed,
-}: ServiceFiles): void {
-  for (const file of [environment, starting, runs, stopCommands, armed, lapsed])
-    rmSync(file, { force: true });
+/** `armed` stays, because a skipped start may arm those triggers again (R15). */
+export function forgetStart({ environment, starting, runs, stopCommands, lapsed }: ServiceFiles): void {
+  for (const file of [environment, starting, runs, stopCommands, lapsed]) rmSync(file, { force: true });
 }
 
 /** A service's name is "GROUP.MEMBER". */

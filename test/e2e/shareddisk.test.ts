@@ -15,6 +15,7 @@ const CASES = {
   devices: "X6, X8: a disk is known by what it is, and not by its name",
   identity: "X10, X12: a disk is known by its identity, and told from its copy",
   twins: "X10: a disk is found under a second id",
+  writers: "X9: a disk is in use while a program writes to it",
   reservation: "X11: a disk is reserved wherever its group does not run",
   keeper: "X11: a keeper bears paths, programs that hang, and a shutdown",
 };

@@ -32,7 +32,6 @@ import {
   newDisk,
   noAgents,
   noBtrfs,
-  writeTable,
 } from "./loops.ts";
 
 // `installAgents` hides the stock agents.
@@ -124,58 +123,6 @@ test("X6: a disk is not stopped while it is mounted by another device, here or i
   await warning(/the mount namespace of/);
   container.kill();
   await stopped;
-});
-
-test("X9: a disk is in use while a program writes to it, and not while one reads it", async (t) => {
-  const device = await newDisk("restored");
-  await outsider(t, `exec 7<${device}`);
-  for (const source of [device, `${folder}/restored.img`]) {
-    const member = memberOn("restored.data", source);
-    assert.equal(await runner.probe(member), null);
-    const writer = await outsider(t, `exec 7<>${source}`);
-    assert.match((await runner.probe(member))?.why ?? "", /which writes to it/);
-    writer.kill();
-    await once(writer, "exit");
-  }
-});
-
-test("X9: so it is by another node of the device, another name of the image, or the whole disk", {
-  skip: isContainer,
-}, async (t) => {
-  await sh(`truncate -s 32M parted.img; ${writeTable("parted.img", 16)}`);
-  const [device, whole] = [await newDisk("rescued"), await attach("parted.img")];
-  t.after(() => sh(`partx --delete ${whole}`));
-  await sh(
-    `cp -a ${device} rescued.node; ln rescued.img rescued.link; partx -u ${whole}; mkfs.ext4 -q ${whole}p1`,
-  );
-  for (const [source, written] of [
-    [device, `${folder}/rescued.node`],
-    [`${folder}/rescued.img`, `${folder}/rescued.link`],
-    [`${whole}p1`, whole],
-  ] as const) {
-    const member = memberOn("rescued.data", source);
-    assert.equal(await runner.probe(member), null);
-    const writer = await outsider(t, `exec 7<>${written}`);
-    assert.match((await runner.probe(member))?.why ?? "", /which writes to it/, written);
-    writer.kill();
-    await once(writer, "exit");
-  }
-});
-
-test("X9: the agent Filesystem mounts no disk that a program here writes to", {
-  skip: noAgents,
-}, async (t) => {
-  const device = await newDisk("written");
-  const member = resource("written.data", "ocf", "heartbeat:Filesystem", {
-    device,
-    directory: `${folder}/written`,
-    fstype: "ext4",
-  });
-  const writer = await outsider(t, `exec 7<>${device}`);
-  await assert.rejects(start(member), /which writes to it/);
-  writer.kill();
-  await once(writer, "exit");
-  await stop(member);
 });
 
 test("X8: a partition is part of its disk, and apart from the next one", async (t) => {

@@ -1,9 +1,10 @@
 /** Finds who has a disk anywhere on this machine. No member counts as stopped before that is nobody (X6). */
 import { readlinkSync } from "node:fs";
+import { dirname } from "node:path";
 import type { Operation } from "../resources/agent.ts";
 import { type Disk, isClaimed, loopsOn } from "./disks.ts";
+import { isKept } from "./keeper.ts";
 import {
-  attribute,
   describeSharedId,
   devicesWithin,
   type Extent,
@@ -14,8 +15,8 @@ import {
 } from "./media.ts";
 import { listMounts } from "./mounts.ts";
 import { isSharedInGroup, type Place } from "./ownmount.ts";
-import { pathOf } from "./signatures.ts";
-import { mountsOver, nameUsers, type User, usersOf, usersOfUnmounted, writersOf } from "./users.ts";
+import { mountsOver, nameUsers, type User, usersOf, usersOfUnmounted } from "./users.ts";
+import { lateWritesTo, writersOf } from "./writers.ts";
 
 /** The kernel's first PID namespace always has this number. */
 export const isContainer = (): boolean => readlinkSync("/proc/self/ns/pid") !== "pid:[4026531836]";
@@ -59,18 +60,22 @@ export async function usersOfBlocks(
   for (const each of devices)
     if (await isClaimed(each, operation)) return usersOfClaimed(each, at, operation);
   const image = isImage ? fileOf(blocks) : null;
-  const paths = devices.flatMap(({ number, path }) => [path, ...wholeDiskOf(number)]);
-  return writersOf([...new Set(paths), ...(image === null ? [] : [image])], operation);
+  const writers = await writersOf(extents, operation, image);
+  if (writers.length > 0) return writers;
+  const isReserved = devices.some(({ path }) => isKept(path, dirname(operation.cgroup)));
+  const around = blocks.length === 1 || isReserved ? [] : wholeDisksOf(blocks);
+  return lateWritesTo([...devices, ...around], operation, image);
 }
 
-/** A restore of the whole disk overwrites its partitions. */
-const wholeDiskOf = (number: string): string[] =>
-  attribute(`/sys/dev/block/${number}/partition`) === ""
-    ? []
-    : [pathOf(attribute(`/sys/dev/block/${number}/../dev`)) ?? []].flat();
+/** They have a cache of their own. */
+const wholeDisksOf = ([medium = ""]: Extent): Disk[] =>
+  devicesWithin([medium]).filter(({ number }) => extentOf(number).length === 1);
 
 async function usersOfClaimed({ number, path }: Disk, at: string, operation: Operation): Promise<User[]> {
-  const found = [...(await usersOf(at, number, operation)), ...(await writersOf([path], operation))];
+  const found = [
+    ...(await usersOf(at, number, operation)),
+    ...(await writersOf([extentOf(number)], operation)),
+  ];
   if (found.length > 0) return found;
   // The disk is in use either way. `fuser` is exact, but finds nothing on Btrfs, and could hang here.
   const suspects = await usersOfUnmounted(operation).catch(() => []);

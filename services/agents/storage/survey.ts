@@ -29,7 +29,7 @@ import { identityOf, inspect, isSurelyNoneOf } from "./identity.ts";
 import { activeLayerOf } from "./layers.ts";
 import { devicesWithin, extentOf, extentOfMedium, isInFile, mediumOf } from "./media.ts";
 import { listMounts } from "./mounts.ts";
-import { isBtrfs, mountedPartsOf } from "./parts.ts";
+import { isBtrfs, mayHaveParts, mountedPartsOf, writerOfParts } from "./parts.ts";
 import { devicesWith } from "./signatures.ts";
 import { mayBeImage, type Named, possibleTwinsOf, useByTwin } from "./twins.ts";
 import { deviceMounts, mountsOver, nameUsers, type User } from "./users.ts";
@@ -155,11 +155,18 @@ async function survey(
     if (found.length > 0 || mayBeImage({ known, name })) twins.push([{ known, name }, found]);
   }
   const at = mountOf(spec)?.at ?? "";
-  if (elsewhere.length === 0 && twins.length === 0 && !lacksAgent) return seen;
+  if (
+    elsewhere.length === 0 &&
+    twins.length === 0 &&
+    !lacksAgent &&
+    !sought.some((each) => mayHaveParts(spec, each))
+  )
+    return seen;
   const searched = await step("search", spec.monitor.timeout, async (operation): Promise<Survey> => {
     let use =
       (await useOfAny(elsewhere, at, operation)) ?? (lacksAgent ? await useOf(spec, operation) : null);
     for (const [disk, found] of twins) use ??= await useByTwin(disk, found, at, operation);
+    for (const known of sought) use ??= await writerOfParts(spec, known, operation);
     if (use !== null) return { use };
     return seen.found && elsewhere.length > 0 && (await meansStranger(spec, seen.found, elsewhere, operation))
       ? { isUnrelated: true }

@@ -19,9 +19,10 @@ import {
   mediumOf,
   overlap,
 } from "./media.ts";
-import { isBtrfs } from "./parts.ts";
+import { isBtrfs, writerOfParts } from "./parts.ts";
 import { hadAnother, hidesMounts, mountedDevicesWith } from "./signatures.ts";
-import { mountsOver, nameUsers, type User, writersOf } from "./users.ts";
+import { mountsOver, nameUsers, type User } from "./users.ts";
+import { allWriters, type Writer, writersOf } from "./writers.ts";
 
 /** Also of a device. */
 const SIZE = 'open(my $file, "<", $ARGV[0]) or exit 1; print sysseek($file, 0, 2) >> 9';
@@ -82,7 +83,7 @@ async function usersOfTwin(twin: Disk, at: string, operation: Operation): Promis
   const mounts = await mountsOver(extent, operation);
   if (mounts.length === 0) return usersOfBlocks(extent, { at, own: twin }, operation);
   // A snapshot that is only read stays like the disk.
-  return mounts.some(({ mount }) => mount.isWritable) ? mounts : writersOf([twin.path], operation);
+  return mounts.some(({ mount }) => mount.isWritable) ? mounts : writersOf([extent], operation);
 }
 
 export const mayBeImage = ({ known, name }: Named): boolean =>
@@ -90,15 +91,14 @@ export const mayBeImage = ({ known, name }: Named): boolean =>
 
 /** A second mount of a share may give the image another inode. It keeps its name, its size and its superblock. */
 async function writerOfImage(image: string, operation: Operation): Promise<string | null> {
-  const loops = namesIn("/sys/block").flatMap((name) =>
-    basename(attribute(`/sys/block/${name}/loop/backing_file`)) === basename(image) ? `/dev/${name}` : [],
-  );
+  const isNamesake = ({ device }: Writer): boolean =>
+    device === null || basename(fileOf(extentOf(device)) ?? "") === basename(image);
   const marksOf = async (file: string): Promise<string> => {
     const found = await identityOf({ disk: null, image: file }, operation.run, { isMounted: true });
     const size = await operation.run(["perl", "-e", SIZE, file]);
     return `${found?.fileSystem} ${found?.mounts} ${size.output}`;
   };
-  for (const writer of await writersOf([basename(image), ...loops], operation))
+  for (const writer of (await allWriters([basename(image)], operation)).filter(isNamesake))
     if ((await marksOf(writer.file)) === (await marksOf(image)))
       return `its image may be in use by another path, by ${writer.text}`;
   return null;
@@ -161,11 +161,13 @@ export async function requireNoTwin(
   const isOwn = ({ number }: Disk): boolean =>
     disk !== null && overlap(extentOf(number), extentOf(disk.number));
   const twins = await possibleTwinsOf(named.known);
-  const use = await useByTwin(
-    named,
-    named.known.medium ? twins.filter((each) => !isOwn(each)) : twins,
-    at,
-    operation,
-  );
+  const use =
+    (await writerOfParts(resource, named.known, operation)) ??
+    (await useByTwin(
+      named,
+      named.known.medium ? twins.filter((each) => !isOwn(each)) : twins,
+      at,
+      operation,
+    ));
   if (use !== null) throw new ResourceError(`it ${PHRASES["found-active"]}: ${use}`, "found-active");
 }

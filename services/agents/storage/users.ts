@@ -3,7 +3,6 @@ import { dirname, join } from "node:path";
 import { processesIn } from "../cgroup.ts";
 import { plain } from "../checks/answers.ts";
 import { groupOf } from "../files.ts";
-import { SYSTEM_CALLS } from "../perl.ts";
 import { type Operation, succeed } from "../resources/agent.ts";
 import { devicesOf } from "./disks.ts";
 import { namesIn, textOf } from "./kernelfiles.ts";
@@ -109,34 +108,6 @@ export async function mountsOver(extent: Extent, operation: Operation): Promise<
   return here.length > 0 ? here : (await mountsApart(operation)).filter(reaches);
 }
 
-/**
- * Prints "PID FD NAME" for the files that have one of these names, or are what one of these paths means. A chroot or a
- * container has other paths for a device. AT_STATX_DONT_SYNC keeps a dead file server from blocking the search. It
- * reads only the first descriptors, because a takeover waits and a server has thousands.
- */
-const WRITERS = String.raw`
-sub identity {
-  my ($path, $found) = ($_[0], "\0" x 256);
-  syscall(${SYSTEM_CALLS.statx}, -100, $path, 0x4000, 0x101, $found) == 0 or return;
-  my ($mode, $inode, $device, $below) = unpack('@28 S @32 a8 @128 a8 a8', $found);
-  return $mode >> 12 == 6 ? "device $device" : $mode >> 12 == 8 ? "file $below $inode" : ();
-}
-my %sought = map { $_ => 1 } @ARGV, map { identity($_) } grep { m{^/} } @ARGV;
-my %seen;
-opendir(my $proc, "/proc") or die "$!$/";
-for my $pid (grep { /^\d+$/ } readdir $proc) {
-  opendir(my $folder, "/proc/$pid/fd") or next;
-  for (1 .. 64) {
-    my $fd = readdir($folder) // last;
-    my $link = "/proc/$pid/fd/$fd";
-    my $file = readlink($link) // next;
-    next unless $file =~ m{^/} && (lstat $link)[2] & 0200;
-    next unless $sought{$file} || grep { $sought{$_} || /^file/ && $sought{$file =~ s{.*/}{}sr} } identity($link);
-    open(my $name, "<", "/proc/$pid/comm") or next;
-    print "$pid $fd ", <$name> unless $seen{"$pid $file"}++;
-  }
-}`;
-
 /** Prints "PID NAME". It asks for the mount of each file, because a file's device can hang, and Btrfs hides it. */
 const OF_UNMOUNTED = String.raw`
 sub names { opendir(my $folder, $_[0]) or return; grep { /^\d+$/ } readdir $folder }
@@ -159,23 +130,6 @@ export async function usersOfUnmounted({ run }: Operation): Promise<User[]> {
   return [...output.matchAll(/^(\d+) (.*)/gm)].map(([, pid, name = ""]) => ({
     text: `${plain(name)} (pid ${pid})`,
   }));
-}
-
-/** These open a disk for writing in order to send it commands. */
-const WATCHES_DISKS = /^(multipathd?|smartd|smartctl|udisksd|sg_\w+|mpathpersist)$/;
-
-/** `file` leads to what it has open, also in another namespace. */
-type Writer = User & { readonly file: string };
-
-/** Programs such as dd write to a device without claiming it. A bare name stands for each file that has it. */
-export async function writersOf(paths: readonly string[], { run }: Operation): Promise<Writer[]> {
-  if (paths.length === 0) return [];
-  const output = await succeed("the search for writers", run(["perl", "-e", WRITERS, ...paths]));
-  return [...output.matchAll(/^(\d+) (\d+) (.*)/gm)].flatMap(([, pid, fd, program = ""]) =>
-    WATCHES_DISKS.test(program)
-      ? []
-      : { text: `${plain(program)} (pid ${pid}), which writes to it`, file: `/proc/${pid}/fd/${fd}` },
-  );
 }
 
 function kernelUsersOf(at: string): string[] {

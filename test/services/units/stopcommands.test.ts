@@ -317,6 +317,8 @@ for (const [what, change] of [
     const edit = (line: string) =>
       inUnits(line).then(() => driver.ask("reserve", { unit: "top.service", hard: true }));
     await edit("sed -i s/lost.service/lost.timer/ top.service");
+    await driver.ask("start", { unit: "top.service" });
+    await driver.ask("stop");
     // The node's own look may come between the two calls.
     const arming =
       "for i in 1 2; do systemctl restart top; systemctl is-active lost.timer && exit; done; exit 1";

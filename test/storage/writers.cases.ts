@@ -1,0 +1,138 @@
+/** Programs that write to a disk without mounting it. test/e2e/shareddisk.test.ts runs this in a mount namespace. */
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { readFileSync } from "node:fs";
+import { basename } from "node:path";
+import { test } from "node:test";
+import { until } from "../lab/shell.ts";
+import { folder, outsider, PATIENCE_MS, resource, runner, sh, start, stop } from "./bench.ts";
+import {
+  attach,
+  identityIn,
+  isContainer,
+  memberOn,
+  newDisk,
+  noAgents,
+  noBtrfs,
+  withId,
+  writeTable,
+} from "./loops.ts";
+
+test("X9: a disk is in use while a program writes to it, and not while one reads it", async (t) => {
+  const device = await newDisk("restored");
+  await outsider(t, `exec 7<${device}`);
+  for (const source of [device, `${folder}/restored.img`]) {
+    const member = memberOn("restored.data", source);
+    assert.equal(await runner.probe(member), null);
+    const writer = await outsider(t, `exec 7<>${source}`);
+    assert.match((await runner.probe(member))?.why ?? "", /which writes to it/);
+    writer.kill();
+    await once(writer, "exit");
+  }
+});
+
+test("X9: so it is by another node of the device, another name of the image, or the whole disk", {
+  skip: isContainer,
+}, async (t) => {
+  await sh(`truncate -s 32M parted.img; ${writeTable("parted.img", 16)}`);
+  const [device, whole] = [await newDisk("rescued"), await attach("parted.img")];
+  t.after(() => sh(`partx --delete ${whole}`));
+  await sh(
+    `cp -a ${device} rescued.node; ln rescued.img rescued.link; partx -u ${whole}; mkfs.ext4 -q ${whole}p1`,
+  );
+  for (const [source, written] of [
+    [device, `${folder}/rescued.node`],
+    [`${folder}/rescued.img`, `${folder}/rescued.link`],
+    [`${whole}p1`, whole],
+  ] as const) {
+    const member = memberOn("rescued.data", source);
+    assert.equal(await runner.probe(member), null);
+    const writer = await outsider(t, `exec 7<>${written}`);
+    assert.match((await runner.probe(member))?.why ?? "", /which writes to it/, written);
+    writer.kill();
+    await once(writer, "exit");
+  }
+});
+
+test("X9: sg_dd counts as a writer, and sg_inq does not", async (t) => {
+  const device = await newDisk("copied");
+  await sh("cp /bin/sleep sg_inq; cp /bin/sleep sg_dd");
+  for (const [program, counts] of [
+    ["sg_inq", false],
+    ["sg_dd", true],
+  ] as const) {
+    const child = spawn("sh", ["-c", `exec ${folder}/${program} 60 7<>${device}`]);
+    t.after(() => child.kill());
+    await until(
+      "its start",
+      PATIENCE_MS,
+      20,
+      async () => readFileSync(`/proc/${child.pid}/comm`, "utf8").trim() === program || null,
+    );
+    assert.equal((await runner.probe(memberOn("copied.data", device))) !== null, counts);
+  }
+});
+
+test("X9: a probe empties the cache that a writer has left", async (t) => {
+  const device = await newDisk("cached");
+  // Linux writes the cache out only at the last close.
+  await outsider(t, `exec 7<${device}`);
+  await sh(`echo restored | dd of=${device} bs=4k seek=4000 conv=sync status=none`);
+  assert.equal(await runner.probe(memberOn("cached.data", device)), null);
+  assert.match(await sh("dd if=cached.img bs=4k skip=4000 count=1 status=none"), /^restored/);
+});
+
+test("X9: the agent Filesystem mounts no disk that a program here writes to", {
+  skip: noAgents,
+}, async (t) => {
+  const device = await newDisk("written");
+  const member = resource("written.data", "ocf", "heartbeat:Filesystem", {
+    device,
+    directory: `${folder}/written`,
+    fstype: "ext4",
+  });
+  const writer = await outsider(t, `exec 7<>${device}`);
+  await assert.rejects(start(member), /which writes to it/);
+  writer.kill();
+  await once(writer, "exit");
+  await stop(member);
+});
+
+test("X9: a writer of the whole disk counts on a node that lacks the partition", async (t) => {
+  const whole = await newDisk("unparted");
+  await withId(t, whole, "7300");
+  const known = { fileSystem: "ext4 0123", medium: "wwid naa.7300, partition 1" };
+  const use = async () =>
+    (await runner.survey(memberOn("unparted.data", "/dev/absent1"), { sought: [known], isKnown: true })).use;
+  assert.equal(await use(), undefined);
+  await outsider(t, `exec 7<>${whole}`);
+  assert.match((await use()) ?? "", /writes to it/);
+});
+
+for (const [how, id, isNamed] of [
+  ["its id", "7401", false],
+  ["an option", null, true],
+  ["its signature", null, false],
+] as const)
+  test(`X9: so does a writer of another device of a Btrfs, which is known by ${how}`, {
+    skip: noBtrfs,
+  }, async (t) => {
+    const images = [1, 2].map((number) => `two-${how.slice(-2)}${number}.img`);
+    await sh(`truncate -s 128M ${images.join(" ")}; mkfs.btrfs -q ${images.join(" ")}`);
+    const [one, two] = [await attach(images[0]!), await attach(images[1]!)];
+    if (id !== null) await withId(t, two, id);
+    else if (!isNamed) {
+      const backing = `/sys/block/${basename(two)}/loop`;
+      await sh(`mount -t tmpfs none ${backing}`);
+      t.after(() => sh(`umount ${backing}`));
+    }
+    const member = memberOn("two.data", one, isNamed ? `device=${two}` : "");
+    const known = await identityIn(member);
+    const use = async () => (await runner.survey(member, { sought: [known], isKnown: true })).use ?? "";
+    assert.equal(await use(), "");
+    await outsider(t, `exec 7<>${two}`);
+    assert.match(await use(), /writes to it/);
+    await assert.rejects(start({ ...member, clearedDisk: known }), /writes to it/);
+    await stop(member);
+  });
