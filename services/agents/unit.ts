@@ -93,7 +93,7 @@ export async function unitStates(units: readonly string[]): Promise<Map<string, 
         return runs(own) && (part.endsWith(".target") || (isTrigger && !startsAtBoot(own))) ? part : [];
       });
       const armed = all.flatMap(([part, own]) =>
-        /\.(timer|path|socket)$/.test(part) && !startsAtBoot(own) ? part : [],
+        /\.(timer|path|socket|target)$/.test(part) && !startsAtBoot(own) ? part : [],
       );
       const own = state(unit, text, services);
       const isOutside = (other: string): boolean =>

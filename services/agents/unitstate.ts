@@ -46,7 +46,7 @@ export interface UnitState {
   readonly cleanups?: readonly (readonly string[])[];
   /** The active targets and triggers between it and its parts. A start would skip what those bring up. */
   readonly activeTargets?: readonly string[];
-  /** The timers, paths and sockets among its parts, except those of the boot. */
+  /** The timers, paths and sockets among its parts, and the targets that may uphold those, except those of the boot. */
   readonly armed?: readonly string[];
   /** How often systemd has started it by Restart= since its last other start. */
   readonly restarts?: number;

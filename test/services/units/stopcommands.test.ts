@@ -328,6 +328,22 @@ for (const [what, change] of [
     assert.equal(await isArmed(), false);
   });
 
+test("R15: so does a timer that a target upholds", async (t) => {
+  await machine.write(
+    "/etc/systemd/system/lost.timer",
+    "[Unit]\nPartOf=top.service\n[Timer]\nOnActiveSec=1h\n",
+  );
+  await machine.write("/etc/systemd/system/lost.target", "[Unit]\nPartOf=top.service\nUpholds=lost.timer\n");
+  t.after(() => inUnits("systemctl stop lost.target lost.timer; rm lost.timer lost.target"));
+  const driver = await reserveLost(t, "[Service]\nType=oneshot\nExecStart=/bin/true\n", "top.service");
+  await inUnits("sed -i s/lost.service/lost.target/ top.service");
+  await driver.ask("reserve", { unit: "top.service", hard: true });
+  await inUnits("systemctl restart top; sed -i /lost/d top.service");
+  await driver.ask("reserve", { unit: "top.service", hard: true });
+  const { stdout } = await machine.tryRun(["systemctl", "is-active", "lost.target", "lost.timer"]);
+  assert.equal(stdout, "inactive\ninactive\n");
+});
+
 test("R15: a timer that has passed to a service of the boot goes on", async (t) => {
   await machine.write("/etc/systemd/system/lost.timer", "[Timer]\nOnActiveSec=1h\n");
   const own =
