@@ -10,7 +10,7 @@ import { systemctl } from "./systemctl.ts";
 import { attempt } from "./tags.ts";
 import { plainStates, runs, stateWithin, type UnitState } from "./unit.ts";
 import { hasUnitCgroup } from "./unitcgroups.ts";
-import { startsAtBoot } from "./unitstate.ts";
+import { isOfBoot } from "./unitstate.ts";
 
 const ENDING = `.env${ARMED}`;
 
@@ -79,11 +79,13 @@ async function disarm(
   if (free.length > 0) await systemctl(["stop", "--", ...free], timeout);
 }
 
+const wantersOf = ({ wantedBy, heldBy = [] }: UnitState): string[] => [...wantedBy, ...heldBy];
+
 /** Whether the boot starts it, also by way of units that are no members. */
 async function isMachines(trigger: UnitState): Promise<boolean> {
   const seen = new Set<string>();
-  for (let states = [trigger]; !states.some(startsAtBoot);) {
-    const wanters = new Set(states.flatMap(({ wantedBy }) => wantedBy)).difference(seen);
+  for (let states = [trigger]; !states.flatMap(wantersOf).some(isOfBoot);) {
+    const wanters = new Set(states.flatMap(wantersOf)).difference(seen);
     if (wanters.size === 0) return false;
     for (const unit of wanters) seen.add(unit);
     states = [...(await plainStates([...wanters])).values()].filter(

@@ -247,6 +247,10 @@ export class Reservations {
     return this.#wanted.get(unit)?.times?.stop;
   }
 
+  has(unit: string): boolean {
+    return this.#wanted.has(unit);
+  }
+
   /** Frees stopped units that the document no longer names. */
   release(units: readonly string[]): void {
     const owners = units.filter((unit) => !this.#wanted.has(unit)).flatMap((unit) => this.#namesOf(unit));

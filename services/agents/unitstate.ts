@@ -254,7 +254,7 @@ export const startsAtBoot = ({ wantedBy }: Pick<UnitState, "wantedBy">): boolean
 /** A socket with Accept= has another service for each connection, and a timer of the boot is the machine's. */
 function triggeredBy(output: string): string[] {
   const isMachines =
-    startsAtBoot({ wantedBy: listProperty(output, "WantedBy") }) &&
+    startsAtBoot({ wantedBy: listProperty(output, "WantedBy", "UpheldBy") }) &&
     listProperty(output, "PartOf").length === 0;
   return isMachines || property("Accept", output) === "yes" ? [] : listProperty(output, "Triggers");
 }

@@ -5,6 +5,8 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { basename } from "node:path";
 import { test } from "node:test";
+import { knownDisk } from "../../services/agents/storage/disks.ts";
+import { watchWrites } from "../../services/agents/storage/writers.ts";
 import { until } from "../lab/shell.ts";
 import { folder, outsider, PATIENCE_MS, resource, runner, sh, start, stop } from "./bench.ts";
 import {
@@ -136,3 +138,30 @@ for (const [how, id, isNamed] of [
     await assert.rejects(start({ ...member, clearedDisk: known }), /writes to it/);
     await stop(member);
   });
+
+test("X9: and of an ext4's journal, which a start finds whatever number its device has", async (t) => {
+  await sh("truncate -s 16M log.img logged.img; mkfs.ext4 -q -b 4096 -O journal_dev log.img");
+  const [first, device] = [await attach("log.img"), await attach("logged.img")];
+  await sh(`mkfs.ext4 -q -b 4096 -J device=${first} ${device}; cp log.img moved.img; wipefs -qa ${first}`);
+  const [log, member] = [await attach("moved.img"), memberOn("logged.data", device)];
+  const clearedDisk = await identityIn(member);
+  const writer = await outsider(t, `exec 7<>${log}`);
+  assert.match(
+    (await runner.survey(member, { sought: [clearedDisk], isKnown: true })).use ?? "",
+    /writes to it/,
+  );
+  await assert.rejects(start({ ...member, clearedDisk }), /writes to it/);
+  writer.kill();
+  await once(writer, "exit");
+  await stop(member);
+  await start({ ...member, clearedDisk });
+  await stop(member);
+});
+
+test("a whole disk shows that it has been written to, without being opened", async () => {
+  const path = await newDisk("watched");
+  const written = watchWrites([knownDisk(path)!]);
+  assert.deepEqual(written(), []);
+  await sh(`echo | dd of=${path} bs=4k seek=4000 conv=sync,fsync status=none`);
+  assert.equal(written().length, 1);
+});

@@ -1,5 +1,6 @@
 /** Ends a service, and verifies that nothing of it is left before its guard ends (G8). */
 import type { ChildProcess } from "node:child_process";
+import { rmSync } from "node:fs";
 import type { Millis } from "../../../consensus/core/types.ts";
 import { LeaseholdError, messageOf } from "../../../errors.ts";
 import { unguarded } from "../../resources.ts";
@@ -210,7 +211,10 @@ export class ServiceStops {
   async #end(name: string, graceUntil: Millis = 0): Promise<void> {
     const place = this.#places.unitOf(name);
     await this.#clear(name, true, graceUntil);
-    if (place !== undefined) this.#reservations.release(unitsIn(place));
+    if (place === undefined) return;
+    this.#reservations.release(unitsIn(place));
+    // From now on, its timers may be anybody's.
+    if (!this.#reservations.has(place.unit)) rmSync(this.#places.files(name).armed, { force: true });
   }
 
   /** Kills what is in the service's cgroup, verifies that it is empty, and only then ends its guards. */

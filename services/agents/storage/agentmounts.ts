@@ -57,7 +57,7 @@ export function withMountsElsewhere(resource: Resource, agent: ResourceAgent): R
       }
       const refusal = await objection(resource, seen, operation);
       if (refusal !== null) throw new Error(refusal);
-      await requireClearedDisk(resource, seen.place, operation);
+      const { devices } = await requireClearedDisk(resource, seen.place, operation);
       const isNew = mountAt(seen.place.at) === undefined;
       if (isNew) {
         const users = isSharedInGroup(mount.source, operation)
@@ -68,7 +68,7 @@ export function withMountsElsewhere(resource: Resource, agent: ResourceAgent): R
             `it ${PHRASES["found-active"]}: ${mount.source} is in use by ${nameUsers(users)}; free it`,
             "found-active",
           );
-        await requireNoTwin(resource, seen.place, operation);
+        await requireNoTwin(resource, seen.place, operation, devices);
         await requireUnusedByGroup(resource, seen.place.at, operation);
       }
       await learnLayout(resource, seen.place, operation);

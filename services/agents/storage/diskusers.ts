@@ -16,7 +16,7 @@ import {
 import { listMounts } from "./mounts.ts";
 import { isSharedInGroup, type Place } from "./ownmount.ts";
 import { mountsOver, nameUsers, type User, usersOf, usersOfUnmounted } from "./users.ts";
-import { lateWritesTo, writersOf } from "./writers.ts";
+import { lateWritesTo, watchWrites, writersOf } from "./writers.ts";
 
 /** The kernel's first PID namespace always has this number. */
 export const isContainer = (): boolean => readlinkSync("/proc/self/ns/pid") !== "pid:[4026531836]";
@@ -60,11 +60,13 @@ export async function usersOfBlocks(
   for (const each of devices)
     if (await isClaimed(each, operation)) return usersOfClaimed(each, at, operation);
   const image = isImage ? fileOf(blocks) : null;
+  const wholes = blocks.length === 1 ? [] : wholeDisksOf(blocks);
+  const written = watchWrites(wholes);
   const writers = await writersOf(extents, operation, image);
   if (writers.length > 0) return writers;
   const isReserved = devices.some(({ path }) => isKept(path, dirname(operation.cgroup)));
-  const around = blocks.length === 1 || isReserved ? [] : wholeDisksOf(blocks);
-  return lateWritesTo([...devices, ...around], operation, image);
+  // Nothing has opened a reserved disk so far, and that could hang.
+  return lateWritesTo([...devices, ...(isReserved ? written() : wholes)], operation, image);
 }
 
 /** They have a cache of their own. */

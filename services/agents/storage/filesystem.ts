@@ -131,7 +131,8 @@ async function start(resource: Resource, operation: StartOperation): Promise<voi
   const setting = await ruleOutOtherMounts(resource, place, operation);
   if (setting !== null) throw new Error(setting);
   const { state, why } = await examine(resource, place, operation);
-  if (state !== "failed") await requireClearedDisk(resource, place, operation);
+  const { devices, journalPath } =
+    state === "failed" ? {} : await requireClearedDisk(resource, place, operation);
   if (state !== "failed" && disk !== null) noteAsMounted(subject, disk, operation);
   if (state === "running") operation.warn(`${at} was mounted already, and now belongs to the group`);
   // The last probe may be older than that use, so the Release must keep the other nodes away (X3).
@@ -147,11 +148,15 @@ async function start(resource: Resource, operation: StartOperation): Promise<voi
       );
     const other = listMounts().find((mount) => isWithin(mount.at, at));
     if (other !== undefined) throw new Error(inTheWay(other));
-    await requireNoTwin(resource, place, operation);
+    await requireNoTwin(resource, place, operation, devices);
     await requireUnusedByGroup(resource, at, operation);
     await learnLayout(resource, place, operation);
     if (!isBind(resource)) await requireRecoverable(resource, place, operation);
-    const { type, options } = parameters;
+    const { type } = parameters;
+    const lacksJournal = journalPath !== undefined && !/(^|,)journal_dev=/.test(parameters.options ?? "");
+    const options = [parameters.options, lacksJournal && `journal_path=${journalPath}`]
+      .filter(Boolean)
+      .join();
     const args = [...(type ? ["-t", type] : []), ...(options ? ["-o", options] : []), disk?.path ?? subject];
     const bound = isBind(resource) ? subject : "";
     await succeed(

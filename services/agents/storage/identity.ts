@@ -130,6 +130,8 @@ export async function ambiguityOf(
     : `${fault}, or name the disk by an id of its own, as /dev/disk/by-id/wwn-… or virtio-…`;
 }
 
+export type Further = Pick<Parts, "devices" | "journalPath">;
+
 /** What the member's name means, with its parts, and why a start could take a snapshot for one of them. */
 export async function inspect(
   resource: Resource,
@@ -137,20 +139,24 @@ export async function inspect(
   sought: readonly DiskIdentity[],
   run: RunProgram,
   { isMounted = false } = {},
-): Promise<{ readonly found: DiskIdentity; readonly ambiguity: string | null } | null> {
+): Promise<(Further & { readonly found: DiskIdentity; readonly ambiguity: string | null }) | null> {
   const [{ disk }, signature] = [source, await read(source, run, isMounted)];
   if (signature === null) return null;
   const { journal, hasSeveralDevices } = signature;
   if (disk === null) return { found: signature.found, ambiguity: null };
   const found =
     hasSeveralDevices && !isMounted ? await withNewestMount(signature.found, disk, run) : signature.found;
-  const [{ parts, ambiguity }, ofName]: [Parts, string | null] = await Promise.all([
+  const [{ parts, ambiguity, ...further }, ofName]: [Parts, string | null] = await Promise.all([
     isMounted && isBtrfs(found.fileSystem)
       ? { parts: mountedPartsOf(found.fileSystem) }
       : partsOf(disk, found.fileSystem, journal, resource.parameters.options ?? ""),
     isMounted ? null : ambiguityOf(mountedNameOf(resource), disk, found, sought),
   ]);
-  return { found: { ...found, ...(parts.length > 0 && { parts }) }, ambiguity: ofName ?? ambiguity ?? null };
+  return {
+    ...further,
+    found: { ...found, ...(parts.length > 0 && { parts }) },
+    ambiguity: ofName ?? ambiguity ?? null,
+  };
 }
 
 /** Throws unless `source` is the disk that the round before this start has looked for. */
@@ -158,9 +164,9 @@ export async function requireClearedDisk(
   resource: Resource & Pick<ResourceSpec, "clearedDisk">,
   source: Source,
   operation: Operation,
-): Promise<void> {
+): Promise<Further> {
   const { clearedDisk } = resource;
-  if (clearedDisk === undefined) return;
+  if (clearedDisk === undefined) return {};
   const name = mountedNameOf(resource);
   const seen = await inspect(resource, source, clearedDisk ? [clearedDisk] : [], operation.run);
   if (seen === null) {
@@ -170,7 +176,7 @@ export async function requireClearedDisk(
     const isElse = name.startsWith("/dev/")
       ? existsSync(name)
       : WITHOUT_DISK.test(type ?? fstype ?? "") || (await isFolder(name, operation.run));
-    if (clearedDisk === null && isElse) return;
+    if (clearedDisk === null && isElse) return {};
     throw new Error(`this machine has no block device ${name}; check the path to the disk`);
   }
   if (clearedDisk === null)
@@ -180,7 +186,7 @@ export async function requireClearedDisk(
   if (!isOld && !isWrongFor(clearedDisk, found)) {
     // A restart in place has had no probe.
     if (ambiguity) throw new Error(ambiguity);
-    return;
+    return seen;
   }
   // A disk that an earlier member brings up is seen by no probe.
   new DiskChoices(operation.runtimeDirectory).offer(operation.name, { name, ...found });

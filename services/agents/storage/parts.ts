@@ -4,10 +4,10 @@ import type { Resource } from "../../port.ts";
 import type { Operation } from "../resources/agent.ts";
 import { type Disk, knownDisk } from "./disks.ts";
 import { namesIn } from "./kernelfiles.ts";
-import { attribute, devicesWithin, extentOf, extentOfMedium, mediumOf, overlap } from "./media.ts";
-import { areApart, devicesBeside, devicesWith } from "./signatures.ts";
-import { nameUsers, type User } from "./users.ts";
-import { allWriters, lateWritesTo } from "./writers.ts";
+import { attribute, devicesWithin, type Extent, extentOf, extentOfMedium, mediumOf } from "./media.ts";
+import { areApart, devicesBeside } from "./signatures.ts";
+import { nameUsers } from "./users.ts";
+import { lateWritesTo, writersOf } from "./writers.ts";
 
 const idsOf = (numbers: readonly string[]): string[] =>
   [...new Set(numbers.map((number) => mediumOf(extentOf(number))))].filter(isWorldwide).sort();
@@ -24,6 +24,10 @@ export interface Parts {
   readonly parts: readonly string[];
   /** That a copy may be taken for the log, with the remedy. */
   readonly ambiguity?: string;
+  /** Those that only their signature has shown. */
+  readonly devices?: readonly Disk[];
+  /** The device of an ext4's journal, if no option names it. Linux would take the number that it had at `mkfs`. */
+  readonly journalPath?: string;
 }
 
 /** `journal` is the UUID of an ext4's external one, and `options` are the member's. */
@@ -33,10 +37,10 @@ export async function partsOf(
   journal: string | undefined,
   options: string,
 ): Promise<Parts> {
-  if (isBtrfs(fileSystem))
-    return {
-      parts: idsOf([number, ...(await devicesBeside(number, fileSystem)).found.map((each) => each.number)]),
-    };
+  if (isBtrfs(fileSystem)) {
+    const { found } = await devicesBeside(number, fileSystem);
+    return { parts: idsOf([number, ...found.map((each) => each.number)]), devices: found };
+  }
   const [logName, dataName] = ["logdev|journal_path", "rtdev"].map(
     (option) => new RegExp(`(?:^|,)(?:${option})=([^,]+)`).exec(options)?.[1],
   );
@@ -46,7 +50,10 @@ export async function partsOf(
   const { found, unread } = await devicesBeside(number, fileSystem, log);
   const [one, ...others] = [...found, ...unread];
   const other = one && others.find((each) => areApart(one.number, each.number));
-  if (other === undefined) return { parts: idsOf(logName || !one ? named : [one.number]) };
+  if (other === undefined)
+    return logName || !one
+      ? { parts: idsOf(named) }
+      : { parts: idsOf([one.number]), devices: [one], journalPath: one.path };
   const option = journal === undefined ? "logdev" : "journal_path";
   return {
     parts: idsOf(named),
@@ -61,28 +68,23 @@ const namedPartsOf = ({ parameters }: Resource): Disk[] =>
     ([, name]) => knownDisk(name!) ?? [],
   );
 
-export const mayHaveParts = (resource: Resource, { fileSystem, parts }: DiskIdentity): boolean =>
-  parts !== undefined || isBtrfs(fileSystem) || namedPartsOf(resource).length > 0;
-
-/** A restore goes from one device to the next (X9). Without ids, those of a Btrfs are known by their signature. */
-export async function writerOfParts(
+/** The further devices: by the record, by the member's options, and those that their signature has `shown`. */
+export const furtherExtentsOf = (
   resource: Resource,
-  known: DiskIdentity,
+  sought: readonly DiskIdentity[],
+  shown: readonly Disk[] = [],
+): Extent[] => [
+  ...sought.flatMap(({ parts = [] }) => parts.map(extentOfMedium)),
+  ...[...namedPartsOf(resource), ...shown].map(({ number }) => extentOf(number)),
+];
+
+/** A restore goes from one device to the next (X9). */
+export async function writerOfParts(
+  extents: readonly Extent[],
   operation: Operation,
 ): Promise<string | null> {
-  if (!mayHaveParts(resource, known)) return null;
-  const named = namedPartsOf(resource);
-  const recorded = (known.parts ?? []).map(extentOfMedium);
-  const extents = [...recorded, ...named.map(({ number }) => extentOf(number))];
-  const isPart = async (device: string): Promise<boolean> =>
-    extents.some((extent) => overlap(extent, extentOf(device))) ||
-    (isBtrfs(known.fileSystem) &&
-      mediumOf(extentOf(device)) === "" &&
-      (await devicesWith(known.fileSystem, (number) => number === device)).length > 0);
-  const users: User[] = [];
-  for (const each of await allWriters([], operation))
-    if (each.device !== null && (await isPart(each.device))) users.push(each);
-  if (users.length === 0)
-    users.push(...(await lateWritesTo([...named, ...recorded.flatMap(devicesWithin)], operation)));
+  if (extents.length === 0) return null;
+  const writers = await writersOf(extents, operation);
+  const users = writers.length > 0 ? writers : await lateWritesTo(extents.flatMap(devicesWithin), operation);
   return users.length === 0 ? null : `one of its devices is in use, by ${nameUsers(users)}`;
 }

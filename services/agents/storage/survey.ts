@@ -25,11 +25,11 @@ import { ruleOutMountsById } from "./bootmounts.ts";
 import { type Disk, findSource, isOf, knownDisk, mountPointOf } from "./disks.ts";
 import { isContainer, usersOfBlocks, usersOfDisks } from "./diskusers.ts";
 import { formerDisks, sequenceOf } from "./formerdisks.ts";
-import { identityOf, inspect, isSurelyNoneOf } from "./identity.ts";
+import { type Further, identityOf, inspect, isSurelyNoneOf } from "./identity.ts";
 import { activeLayerOf } from "./layers.ts";
 import { devicesWithin, extentOf, extentOfMedium, isInFile, mediumOf } from "./media.ts";
 import { listMounts } from "./mounts.ts";
-import { isBtrfs, mayHaveParts, mountedPartsOf, writerOfParts } from "./parts.ts";
+import { furtherExtentsOf, isBtrfs, mountedPartsOf, writerOfParts } from "./parts.ts";
 import { devicesWith } from "./signatures.ts";
 import { mayBeImage, type Named, possibleTwinsOf, useByTwin } from "./twins.ts";
 import { deviceMounts, mountsOver, nameUsers, type User } from "./users.ts";
@@ -71,6 +71,8 @@ export interface Survey {
   /** The name surely means another disk, and the search has found the member's own disk free. */
   readonly isUnrelated?: true;
 }
+
+type Look = Survey & Pick<Further, "devices">;
 
 /** A node that has lost its paths to a disk must not hold up a takeover by another. */
 const READ_MS: Millis = 5000;
@@ -127,7 +129,7 @@ async function survey(
   const wasStarted = isStarted();
   const look = () =>
     step("read", READ_MS, (operation) => read(spec, wasStarted, sought, readings, operation)).catch(
-      (error): Survey => ({ hangs: messageOf(error) }),
+      (error): Look => ({ hangs: messageOf(error) }),
     );
   if (!wasStarted) mountsRead.delete(name);
   else if (isKnown) {
@@ -142,7 +144,7 @@ async function survey(
     const mounts = mountsRead.get(name)?.mounts;
     return { ...(parts.length > 0 && { parts }), ...(mounts && { mounts }) };
   }
-  const seen = await look();
+  const { devices, ...seen } = await look();
   if (wasStarted) return seen.found === undefined ? {} : seen;
   // The member's own probe covers the disk that its name means. Nodes that disagree start nothing.
   const elsewhere = sought.filter(
@@ -155,18 +157,14 @@ async function survey(
     if (found.length > 0 || mayBeImage({ known, name })) twins.push([{ known, name }, found]);
   }
   const at = mountOf(spec)?.at ?? "";
-  if (
-    elsewhere.length === 0 &&
-    twins.length === 0 &&
-    !lacksAgent &&
-    !sought.some((each) => mayHaveParts(spec, each))
-  )
-    return seen;
+  // The parts of another disk are none of its business.
+  const further = furtherExtentsOf(spec, sought, elsewhere.length === 0 ? devices : []);
+  if (elsewhere.length === 0 && twins.length === 0 && !lacksAgent && further.length === 0) return seen;
   const searched = await step("search", spec.monitor.timeout, async (operation): Promise<Survey> => {
     let use =
       (await useOfAny(elsewhere, at, operation)) ?? (lacksAgent ? await useOf(spec, operation) : null);
     for (const [disk, found] of twins) use ??= await useByTwin(disk, found, at, operation);
-    for (const known of sought) use ??= await writerOfParts(spec, known, operation);
+    use ??= await writerOfParts(further, operation);
     if (use !== null) return { use };
     return seen.found && elsewhere.length > 0 && (await meansStranger(spec, seen.found, elsewhere, operation))
       ? { isUnrelated: true }
@@ -194,12 +192,12 @@ async function read(
   sought: readonly DiskIdentity[],
   readings: Map<string, Reading>,
   { run }: Operation,
-): Promise<Survey> {
+): Promise<Look> {
   const source = await findSource(mountedNameOf(spec), run);
   const { disk } = source;
   const at = isStarted ? await mountPointOf(mountOf(spec)?.at ?? "", run) : null;
   const isMounted = listMounts().some((mount) => mount.at === at && (disk === null || isOf(disk, mount)));
-  const { found, ambiguity } = (await inspect(spec, source, sought, run, { isMounted })) ?? {};
+  const { found, ambiguity, devices } = (await inspect(spec, source, sought, run, { isMounted })) ?? {};
   const activeLayer = disk === null || isStarted ? null : activeLayerOf(disk.number);
   const isOld = (seen: DiskIdentity): boolean => sought.some((each) => lacksMount(seen, each));
   const attachment = disk !== null && sequenceOf(disk) && `${disk.number} ${sequenceOf(disk)}`;
@@ -215,6 +213,7 @@ async function read(
     ...(found && { found, ...(isMounted && { isMounted }) }),
     ...(found && isOld(found) && { isOldCopy: true, ...(isSetBack && { isSetBack }) }),
     ...(activeLayer && { activeLayer }),
+    ...(devices && { devices }),
     ...(ambiguity && !isStarted && { ambiguity }),
   };
 }

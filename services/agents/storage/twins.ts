@@ -19,7 +19,7 @@ import {
   mediumOf,
   overlap,
 } from "./media.ts";
-import { isBtrfs, writerOfParts } from "./parts.ts";
+import { furtherExtentsOf, isBtrfs, writerOfParts } from "./parts.ts";
 import { hadAnother, hidesMounts, mountedDevicesWith } from "./signatures.ts";
 import { mountsOver, nameUsers, type User } from "./users.ts";
 import { allWriters, type Writer, writersOf } from "./writers.ts";
@@ -155,6 +155,7 @@ export async function requireNoTwin(
   resource: Resource & Pick<ResourceSpec, "clearedDisk">,
   { at, disk, image }: Source & { readonly at: string },
   operation: Operation,
+  shown?: readonly Disk[],
 ): Promise<void> {
   if (!resource.clearedDisk || (disk ?? image) === null) return;
   const named = { known: resource.clearedDisk, name: mountedNameOf(resource) };
@@ -162,7 +163,7 @@ export async function requireNoTwin(
     disk !== null && overlap(extentOf(number), extentOf(disk.number));
   const twins = await possibleTwinsOf(named.known);
   const use =
-    (await writerOfParts(resource, named.known, operation)) ??
+    (await writerOfParts(furtherExtentsOf(resource, [named.known], shown), operation)) ??
     (await useByTwin(
       named,
       named.known.medium ? twins.filter((each) => !isOwn(each)) : twins,

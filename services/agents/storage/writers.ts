@@ -77,6 +77,16 @@ export async function writersOf(
   );
 }
 
+const hasWritesUnderWay = ({ number }: Disk): boolean =>
+  / [1-9]\d*$/.test(attribute(`/sys/dev/block/${number}/inflight`));
+
+/** Returns a function that names those which have been written to since. It opens none, so a dead path is harmless. */
+export function watchWrites(devices: readonly Disk[]): () => Disk[] {
+  const countOf = ({ number }: Disk) => attribute(`/sys/dev/block/${number}/stat`).split(/ +/)[4];
+  const before = devices.map((each) => (hasWritesUnderWay(each) ? null : countOf(each)));
+  return () => devices.filter((each, i) => countOf(each) !== before[i] || hasWritesUnderWay(each));
+}
+
 /**
  * A program has no file open any more while its `close` waits for the cache, and that can take minutes. Call it after
  * `writersOf`. Throws if the cache is not empty in time. A keeper empties that of its disk, whose path may be dead.
@@ -93,9 +103,7 @@ export async function lateWritesTo(
   ];
   if (paths.length > 0)
     await succeed("the wait for earlier writes to it", run(["sh", "-c", WRITE_OUT, "sh", ...paths]));
-  return kept.flatMap(({ number, path }) =>
-    / [1-9]\d*$/.test(attribute(`/sys/dev/block/${number}/inflight`))
-      ? { text: `writes to ${path} that have not ended` }
-      : [],
-  );
+  return kept
+    .filter(hasWritesUnderWay)
+    .map(({ path }) => ({ text: `writes to ${path} that have not ended` }));
 }

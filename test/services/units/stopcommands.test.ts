@@ -344,16 +344,34 @@ test("R15: so does a timer that a target upholds", async (t) => {
   assert.equal(stdout, "inactive\ninactive\n");
 });
 
-test("R15: a timer that has passed to a service of the boot goes on", async (t) => {
-  await machine.write("/etc/systemd/system/lost.timer", "[Timer]\nOnActiveSec=1h\n");
-  const own =
-    "[Unit]\nWants=lost.timer\n[Service]\nExecStart=sleep 1000\n[Install]\nWantedBy=multi-user.target\n";
-  t.after(() => inUnits("systemctl disable --now own; systemctl stop lost.timer; rm lost.timer own.service"));
+for (const bond of ["Wants", "BindsTo"])
+  test(`R15: a timer that has passed to a service of the boot by ${bond}= goes on`, async (t) => {
+    await machine.write("/etc/systemd/system/lost.timer", "[Timer]\nOnActiveSec=1h\n");
+    const own = `[Unit]\n${bond}=lost.timer\n[Service]\nExecStart=sleep 1000\n[Install]\nWantedBy=multi-user.target\n`;
+    t.after(() =>
+      inUnits("systemctl disable --now own; systemctl stop lost.timer; rm lost.timer own.service"),
+    );
+    const driver = await reserveLost(t, "[Service]\nType=oneshot\nExecStart=/bin/true\n", "top.service");
+    await inUnits("sed -i s/lost.service/lost.timer/ top.service");
+    await driver.ask("reserve", { unit: "top.service", hard: true });
+    await machine.write("/etc/systemd/system/own.service", own);
+    await inUnits("sed -i /lost/d top.service; systemctl enable --now own");
+    await driver.ask("reserve", { unit: "top.service", hard: true });
+    assert.equal(await machine.run(["systemctl", "is-active", "lost.timer"]), "active\n");
+  });
+
+test("R15: so does that of a unit which has left the document", async (t) => {
+  await machine.write(
+    "/etc/systemd/system/lost.timer",
+    "[Unit]\nPartOf=top.service\n[Timer]\nOnActiveSec=1h\n",
+  );
+  t.after(() => inUnits("systemctl stop top lost.timer; rm lost.timer"));
   const driver = await reserveLost(t, "[Service]\nType=oneshot\nExecStart=/bin/true\n", "top.service");
   await inUnits("sed -i s/lost.service/lost.timer/ top.service");
-  await driver.ask("reserve", { unit: "top.service", hard: true });
-  await machine.write("/etc/systemd/system/own.service", own);
-  await inUnits("sed -i /lost/d top.service; systemctl enable --now own");
-  await driver.ask("reserve", { unit: "top.service", hard: true });
+  await driver.ask("start", { unit: "top.service" });
+  await driver.ask("reserve", { unit: "demo.service", name: "group.other" });
+  await driver.ask("stop");
+  await inUnits("systemctl daemon-reload; systemctl start top");
+  await driver.ask("reserve", { unit: "demo.service", name: "group.other" });
   assert.equal(await machine.run(["systemctl", "is-active", "lost.timer"]), "active\n");
 });
