@@ -145,26 +145,38 @@ sub to_pause {
   return (map({ ($of_systemd{$_}[0] ? $_ : (), @{$tasks_of{$_} || []}) } keys %of_systemd),
     map { suspects_of($_, @unscouted) } managers_of(@unscouted));
 }
+# su takes a task's main process to a login session, which may be younger than the scout's last look.
+sub sessions_of_runs {
+  my %is_run = map { $_ => 1 } grep { $_ ne '-' } @_;
+  %is_run && opendir(my $folder, '/proc') or return;
+  return map {
+    my ($scope) = get("/proc/$_/cgroup") =~ m{^0::(.*/session-\w+\.scope)$}m;
+    $scope && $is_run{variable_of($_, 'INVOCATION_ID') // ''} ? quotemeta($scope) : ();
+  } grep { /^\d+$/ } readdir($folder);
+}
 # systemd waits until a child of its own has run its program. So that child must not be stopped, and no cgroup frozen.
 sub pause_units {
   my @following = grep { has_begun_since($followers{$_}[0], split) } keys %followers;
   my %is_awaited = map { $_ => 1 } @following, to_pause();
   # A server is named with the process of its command.
-  my (@cgroups, @commands);
+  my (@cgroups, @commands, @runs);
   for my $task (keys %is_awaited) {
     my ($cgroup, $command) = (cgroup_of_unit($task), (split(' ', $task))[2]);
     push(@cgroups, $cgroup) if !defined $command;
+    push(@runs, run_of(split(' ', $task))) if !defined $command;
     # su takes it to a login session.
     push(@commands, $command)
       if $command && get("/proc/$command/cgroup") =~ m{^0::($cgroup|.*/session-\w+\.scope)(/|$)}m;
   }
   # A process may have forked since the search.
-  for (1 .. 5) {
+  for my $round (1 .. 5) {
+    # The first pause does not wait for this search.
+    push(@cgroups, sessions_of_runs(@runs)) if $round == 2;
     my @found = grep { get("/proc/$_/comm") ne "systemd\n" } processes_in(\@cgroups, @commands);
     # Another's pause must outlast this one.
     @found = grep { $is_paused{$_} || (status_of($_))[0] ne 'T' } @found;
     pause(@found);
-    last if !grep { !$is_paused{$_}++ } @found;
+    last if !grep({ !$is_paused{$_}++ } @found) && ($round > 1 || !@runs);
   }
 }
 sub resume_units { resume(keys %is_paused); %is_paused = () }

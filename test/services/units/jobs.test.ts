@@ -4,6 +4,7 @@ import { test } from "node:test";
 import { setTimeout as wait } from "node:timers/promises";
 import { endJob, install, startJob, untilGone, WORK, works } from "./job.ts";
 import { has, machine, until } from "./machine.ts";
+import { hasLogind } from "./members.ts";
 
 for (const call of [`systemd-run --wait ${WORK}`, `systemd-run -qP -u named ${WORK}`, "systemctl start task"])
   test(`G13: the unit of "${call}" ends with the job`, async () => {
@@ -259,6 +260,31 @@ test("G13: the stop of a server does not wake its paused ExecStartPre=", async (
   await startJob("systemctl start paused; true");
   await endJob("USR2");
   assert.deepEqual([await works(), await has("/run/woken")], [false, false]);
+});
+
+test("G13: a task's new login session is paused while systemd does not answer", async (t) => {
+  if (!(await hasLogind())) return t.skip("no logind");
+  const steps = `ExecStart=sleep 8\nExecStart=/bin/su - -c '${WORK}'`;
+  await machine.write("/etc/systemd/system/task.service", `[Service]\nType=oneshot\n${steps}\n`);
+  const generator = "/run/systemd/system-generators/slow";
+  const hanging =
+    "#!/bin/sh\n: >/run/hangs; for i in $(seq 800); do [ -e /run/hangs ] || break; sleep 0.1; done\n";
+  await machine.run(["sh", "-c", "systemctl daemon-reload; mkdir -p /run/systemd/system-generators"]);
+  await machine.write(generator, hanging);
+  const free = () => machine.run(["rm", "-f", generator, "/run/hangs"]);
+  t.after(free);
+  await startJob("systemctl start task; true");
+  const leasehold = (await machine.run(["systemctl", "show", "-PMainPID", "waiter"])).trim();
+  await machine.run(["sh", "-c", `chmod +x ${generator}; setsid -f systemctl daemon-reload >/dev/null 2>&1`]);
+  await until("the reload", () => has("/run/hangs"));
+  await machine.run(["kill", "-STOP", leasehold]);
+  await until(
+    "the pause",
+    async () => (await machine.tryRun(["pgrep", "-r", "T", "-fx", WORK])).status === 0,
+  );
+  await free();
+  await endJob("CONT");
+  await until("the work's end", async () => !(await works()));
 });
 
 test("a stranger's task that the guard has paused goes on, also under runuser", async (t) => {
