@@ -294,7 +294,10 @@ for (const end of ["stop", "deadline", "stop that follows at once"])
     if (end !== "stop that follows at once") await review();
     const isArmed = async () => (await machine.tryRun(["systemctl", "is-active", "lost.timer"])).status === 0;
     assert.ok(await isArmed());
-    if (end === "deadline") await until("the guard's stop of the timer", async () => !(await isArmed()));
+    if (end === "deadline") {
+      await until("the timer's stop", async () => driver.exits.length > 0 && !(await isArmed()));
+      assert.doesNotMatch(driver.exits[0]!.why, /has systemd run/, "a refusal stops it too");
+    }
     assert.equal((await driver.ask("stop")).value, null);
     assert.equal(await isArmed(), false);
   });
