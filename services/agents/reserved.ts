@@ -175,7 +175,7 @@ export class Reservations {
     this.#triggers = new Map(
       units.map(({ unit, name }) => [name, triggersAmong(states.get(unit), inUse.has(unit))]),
     );
-    const [disarming] = await Promise.allSettled([stopIdleTriggers(this.#runtimeDirectory, this.#triggers)]);
+    const stopping = Promise.allSettled([stopIdleTriggers(this.#runtimeDirectory, this.#triggers)]);
     this.#wanted = new Map([...parts, ...units].map((each) => [each.unit, each]));
     const all = new Map([...states].flatMap(([unit, state]) => [[unit, state] as const, ...state.parts]));
     this.#behind = await behindDaemon(all, unitStates).catch(() => null);
@@ -183,6 +183,7 @@ export class Reservations {
       const state = all.get(each.unit);
       if (this.#write(due(each, state), state)) changed = true;
     }
+    const [disarming] = await stopping;
     const kept = new Set([...this.#wanted.keys(), ...inUse].flatMap((unit) => this.#namesOf(unit)));
     // An alias may have gone, or passed to another unit, while its former one still runs on the holder.
     const marks = units.flatMap(({ unit, name }) => [
