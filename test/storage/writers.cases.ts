@@ -85,6 +85,17 @@ test("X9: a probe empties the cache that a writer has left", async (t) => {
   assert.match(await sh("dd if=cached.img bs=4k skip=4000 count=1 status=none"), /^restored/);
 });
 
+test("X9: and that of the whole disk around a partition", { skip: isContainer }, async (t) => {
+  await sh(`truncate -s 32M around.img; ${writeTable("around.img", 16)}`);
+  const whole = await attach("around.img");
+  t.after(() => sh(`partx --delete ${whole}`));
+  await sh(`partx -u ${whole}; mkfs.ext4 -q ${whole}p1`);
+  await outsider(t, `exec 7<${whole}`);
+  await sh(`echo restored | dd of=${whole} bs=4k seek=4000 conv=sync status=none`);
+  assert.equal(await runner.probe(memberOn("around.data", `${whole}p1`)), null);
+  assert.match(await sh("dd if=around.img bs=4k skip=4000 count=1 status=none"), /^restored/);
+});
+
 test("X9: the agent Filesystem mounts no disk that a program here writes to", {
   skip: noAgents,
 }, async (t) => {
