@@ -19,6 +19,7 @@ import {
 import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis } from "../../consensus/core/types.ts";
+import { messageOf } from "../../errors.ts";
 import { stopIdleTriggers } from "./armedtriggers.ts";
 import { bootMarkIn, DROP_IN, filesOf, groupOf } from "./files.ts";
 import { hasCleanedUp, resetFailed } from "./processless.ts";
@@ -109,6 +110,9 @@ ${limits}`;
 
 export class Reservations {
   readonly #runtimeDirectory: string;
+  readonly #onTrouble: (name: string, text: string) => void;
+  /** Why the last look could not stop a trigger. */
+  #lastRefusal = "";
   /** By unit. */
   #wanted: ReadonlyMap<string, Reservation> = new Map();
   /** By its alias, the name under which systemd lists a unit. */
@@ -123,8 +127,9 @@ export class Reservations {
 
   readonly #restoring: NodeJS.Timeout | undefined;
 
-  constructor(runtimeDirectory: string) {
+  constructor(runtimeDirectory: string, onTrouble: (name: string, text: string) => void = () => {}) {
     this.#runtimeDirectory = runtimeDirectory;
+    this.#onTrouble = onTrouble;
     // The spare applies until a later try succeeds.
     if (hasSystemd())
       this.#restoring = setInterval(() => this.#restore().catch(() => {}), RESTORE_MS).unref();
@@ -139,7 +144,13 @@ export class Reservations {
     const lost = dropInsWith(`=${this.#runtimeDirectory}`, [SPARES]).filter(({ unit }) => !isReserved(unit));
     for (const { unit, text } of lost) writeDropIn(unit, text);
     if (lost.length > 0) await this.#reload();
-    if (this.#triggers !== null) await stopIdleTriggers(this.#runtimeDirectory, this.#triggers);
+    if (this.#triggers === null) return;
+    const refusal = await stopIdleTriggers(this.#runtimeDirectory, this.#triggers).then(() => "", messageOf);
+    if (refusal === this.#lastRefusal) return;
+    this.#lastRefusal = refusal;
+    for (const [name, triggers] of this.#triggers)
+      for (const unit of triggers.filter((each) => refusal.includes(each)))
+        this.#onTrouble(name, `${unit} stays active although the member does not run here: ${refusal}`);
   }
 
   /**

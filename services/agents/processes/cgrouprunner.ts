@@ -94,7 +94,7 @@ export class CgroupRunner implements ServiceRunner {
     this.#watches = new ServiceWatches(options, places, this.#escapes, (...refusal) =>
       this.#refuse(...refusal),
     );
-    this.#reservations = new Reservations(options.runtimeDirectory);
+    this.#reservations = new Reservations(options.runtimeDirectory, options.onTrouble);
     this.#stops = new ServiceStops(options, places, this.#services, this.#reservations, this.#escapes);
     createCgroup(this.#places.guards); // fails early on a machine that forbids cgroups
   }

@@ -331,7 +331,28 @@ for (const [what, change] of [
     assert.equal(await isArmed(), false);
   });
 
-test("R15: so does a timer that a target upholds", async (t) => {
+test("R15: a standby warns of a timer that refuses its stop", async (t) => {
+  await machine.write(
+    "/etc/systemd/system/lost.timer",
+    "[Unit]\nRefuseManualStop=yes\n[Timer]\nOnActiveSec=1h\n",
+  );
+  t.after(() =>
+    inUnits("sed -i /Refuse/d lost.timer; systemctl daemon-reload; systemctl stop lost.timer; rm lost.timer"),
+  );
+  const driver = await reserveLost(
+    t,
+    "[Unit]\nPartOf=top.service\n[Service]\nType=oneshot\nExecStart=/bin/true\n",
+    "top.service",
+  );
+  await inUnits("sed -i s/lost.service/lost.timer/ top.service");
+  await driver.ask("reserve", { unit: "top.service", hard: true });
+  await machine.run(["systemctl", "restart", "top"]);
+  await until("the warning", () =>
+    driver.troubles.some((text) => text.startsWith("lost.timer stays active")),
+  );
+});
+
+test("R15: a timer that a target upholds ends too", async (t) => {
   await machine.write(
     "/etc/systemd/system/lost.timer",
     "[Unit]\nPartOf=top.service\n[Timer]\nOnActiveSec=1h\n",
