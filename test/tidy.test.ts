@@ -88,7 +88,7 @@ const ROOMS: readonly {
     name: "guarding",
     files: new RegExp(
       "^services/agents/(cgroup|perl|unguarded|" +
-        String.raw`.*/(followers|leasemarks|namedcontainers|remains|runneroptions|unitending))\.ts$`,
+        String.raw`.*/(followers|leasemarks|leftlogins|namedcontainers|remains|runneroptions|unitending))\.ts$`,
     ),
     pure: false,
     may: [],

@@ -41,7 +41,7 @@ sub tell_tasks {
     syswrite($to_guard, "$key\n")
       if !%found && !$has_timed_out && ask_systemd((split(' ', $key))[0], 'show', '-pVersion') =~ /^Version=/;
   }
-  my %found = followers_at_work();
+  my %found = (logins_left(), followers_at_work());
   tell_calls($to_guard, %found);
   # One that asks for the lease may give up, and go on or be followed.
   syswrite($to_guard, "-\n") if !%found && !$had_calls && !$has_taker;
@@ -120,11 +120,6 @@ sub text_of_unit {
   return '' if -e "/etc/systemd/$kind/$unit.d/zz-leasehold.conf";
   my @names = ($unit, $unit =~ s/\@.*\./\@./r);
   return join("\n", map { my $folder = $_; map { get("$folder/$_") } @names } @folders, "$runtime/transient");
-}
-sub has_begun_since {
-  my ($since, $manager, $unit) = @_;
-  my $began_at = (lstat(runtime_of($manager) . "/units/invocation:$unit"))[9];
-  return $began_at >= time() - (monotonic_micros() - $since) / 1e6 - 2;
 }
 # Before the scout has named anything, the files stand in: the units themselves, and any task that has begun since the
 # first of their calls.

@@ -4,6 +4,7 @@ import { promisify } from "node:util";
 import { PERL_CGROUPS, SYSTEM_CALLS } from "../perl.ts";
 import { PERL_FOLLOWERS } from "./followers.ts";
 import { variablesOfJob } from "./leasemarks.ts";
+import { PERL_LEFT_LOGINS } from "./leftlogins.ts";
 import { PERL_REMAINS } from "./remains.ts";
 
 const LAST_RESORT_MS = 30_000;
@@ -33,6 +34,11 @@ sub owner_of { return stranger_of($_[0]) || $> }
 sub managers_of { my %has = map { (split)[0] => 1 } @_; return sort keys %has }
 sub runtime_of { return $_[0] eq '--system' ? '/run/systemd' : '/run/user/' . owner_of($_[0]) . '/systemd' }
 sub run_of { return readlink(runtime_of($_[0]) . "/units/invocation:$_[1]") || '-' }
+sub has_begun_since {
+  my ($since, $manager, $unit) = @_;
+  my $began_at = (lstat(runtime_of($manager) . "/units/invocation:$unit"))[9];
+  return $began_at >= time() - (monotonic_micros() - $since) / 1e6 - 2;
+}
 # In a list, "show" quotes a name that has an escape.
 sub ask_systemd {
   my $text = ask_by('systemctl', $_[0], '--no-ask-password', @_[1 .. $#_]);
@@ -74,7 +80,7 @@ sub states_of {
   my $names = '-pId,LoadState,Type,RemainAfterExit,ActiveState,SubState,InvocationID,Job,FragmentPath'
     . ',DefaultDependencies,ControlGroup,MainPID,ControlPID,ActiveEnterTimestampMonotonic,ExecCondition,ExecStartPre'
     . ",CanStop,KillMode,OnSuccess,OnFailure,PartOf,NRestarts,StateChangeTimestampMonotonic,$PULLED_BY"
-    . ',InactiveExitTimestampMonotonic';
+    . ',InactiveExitTimestampMonotonic,ExecMainPID';
   my $text = ask_systemd($manager, 'show', $names, '--', @units);
   # A command is printed as it is, with its empty lines.
   my @paragraphs = split(/\n\n/, $text =~ s/^(Exec\w+=\{ path=.*? ; status=\S+ \})$/$1 =~ tr{\n}{ }r/gemsr);
@@ -199,6 +205,7 @@ sub retries_behind {
 }
 ${PERL_FOLLOWERS}
 ${PERL_REMAINS}
+${PERL_LEFT_LOGINS}
 # Any other scope may be a container that the task has only entered.
 sub sessions_of { return map { get("/proc/$_/cgroup") =~ m{^0::(.*/(?:session-|run-|snap\.)[^/\n]+\.scope)}m } @_ }
 # With those that su, sudo or PAMName= has taken to a login session, which may be the main process. Of a server, only
@@ -277,7 +284,7 @@ sub units_at_work {
     trace_calls(scalar(%found));
     %found = (followers_at_work(), %found);
   }
-  return my @all = with_sessions(%found);
+  return my @all = with_sessions(logins_left(), %found);
 }
 # The name of a follower has a plus before it.
 sub follow_unit {
