@@ -1,6 +1,7 @@
 /** What the document tells of a resource's disk. Pure. */
+
 import { footprintOf } from "../consensus/ledger/footprints.ts";
-import { isAnother } from "../consensus/ledger/knowndisks.ts";
+import { hasOldJournal, isAnother } from "../consensus/ledger/knowndisks.ts";
 import type { Resource } from "../consensus/ledger/resources.ts";
 import type { DiskIdentity, KnownDisk } from "../consensus/ledger/types.ts";
 
@@ -45,6 +46,12 @@ export const describeOtherDisk = (member: string, name: string, found: DiskIdent
       : `${name} has another device here, perhaps a snapshot; attach the original. If you have replaced it, `) +
   `run on that machine: leasehold forget ${member} (it is ${describeDisk(found)}, and was ${describeDisk(known)})`;
 
-export const describeOldCopy = (member: string, name: string): string =>
-  `${name} is a copy here, from before the group's last mount; attach the shared disk itself. If you have restored ` +
-  `or repaired it, run on that machine: leasehold forget ${member}`;
+export const describeOldCopy = (
+  member: string,
+  name: string,
+  found: DiskIdentity,
+  known: DiskIdentity,
+): string =>
+  `${name}${hasOldJournal(found, known) ? ", or its external journal," : ""} is a copy here, ` +
+  "from before the group's last mount; attach the shared disk itself. " +
+  `If you have restored or repaired it, run on that machine: leasehold forget ${member}`;

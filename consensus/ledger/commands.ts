@@ -33,7 +33,8 @@ export interface DiskIdentity {
   readonly parts?: readonly string[];
   /**
    * Numbers that grow with each mount. Of XFS, its superblock's place in the log. Of Btrfs, its generation. Of ext2 to
-   * ext4: the time of its last mount, its count of mounts, the KiB written, and the time of its last check.
+   * ext4: the time of its last mount, its count of mounts, the KiB written, and the time of its last check. An
+   * external journal adds the start of its UUID and the number of its oldest transaction.
    */
   readonly mounts?: string;
 }

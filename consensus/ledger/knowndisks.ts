@@ -20,15 +20,33 @@ export const hasOtherPart = ({ parts: a = [] }: DiskIdentity, { parts: b = [] }:
 export const isWrongFor = (a: DiskIdentity, b: DiskIdentity): boolean =>
   isAnother(a, b) || hasOtherPart(a, b);
 
+const growthOf = (later: DiskIdentity, earlier: DiskIdentity): number[] => {
+  const [now, then] = [later, earlier].map(({ mounts = "" }) => mounts.split(" ").map(Number.parseFloat));
+  return now!.map((value, at) => value - then![at]!);
+};
+
+/** Transactions are counted in 32 bits, so a journal that is far ahead would seem to lag too. */
+const LAG_MAX = 2 ** 26;
+
+/** Whether `later` has the same external journal as `earlier`, in an older state. */
+export function hasOldJournal(later: DiskIdentity, earlier: DiskIdentity): boolean {
+  const [journal, transactions = 0] = growthOf(later, earlier).slice(4);
+  return journal === 0 && (transactions | 0) < 0 && (transactions | 0) > -LAG_MAX;
+}
+
 /**
  * `later` was read after `earlier`, and lacks its last mount. So it is a copy, or was restored from one. A copy of an
  * ext4 that was mounted since has a later time, but may lack writes, or a mount that no e2fsck explains.
  */
 export function lacksMount(later: DiskIdentity, earlier: DiskIdentity): boolean {
-  const [now, then] = [later, earlier].map(({ mounts = "" }) => mounts.split(" ").map(Number.parseFloat));
-  const [age = 0, count = 0, written = 0, checked = 1] = now!.map((value, at) => value - then![at]!);
-  return !isAnother(later, earlier) && (age < 0 || written < 0 || (age > 0 && count <= 0 && checked === 0));
+  const [age = 0, count = 0, written = 0, checked = 1] = growthOf(later, earlier);
+  const isOld = age < 0 || written < 0 || (age > 0 && count <= 0 && checked === 0);
+  return !isAnother(later, earlier) && (isOld || hasOldJournal(later, earlier));
 }
+
+/** Whether two readings of a disk at rest disagree. One node may lack its external journal. */
+export const differInMounts = (a: DiskIdentity, b: DiskIdentity): boolean =>
+  growthOf(a, b).some((growth) => Math.abs(growth) > 0);
 
 export const identityIn = ({ fileSystem, medium, parts = [], mounts }: DiskIdentity) => ({
   fileSystem,

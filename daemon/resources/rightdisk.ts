@@ -1,6 +1,7 @@
 /** Judges whether a member's name means the group's disk on this node (X10). Pure. */
 import type { NodeId } from "../../consensus/core/types.ts";
 import {
+  differInMounts,
   hasOtherPart,
   identityIn,
   isIdentical,
@@ -126,7 +127,7 @@ export function judgeDisk(
   // A look from before the record may lack that mount too.
   const isOldCopy = survey.isOldCopy && found && known && lacksMount(found, known);
   const other: ProbeFinding | null | undefined = isOldCopy
-    ? { type: "unfit", why: describeOldCopy(spec.name, name) }
+    ? { type: "unfit", why: describeOldCopy(spec.name, name, found, known) }
     : found && whyAnother(spec.name, name, found, around);
   // A repair shows on every node. Otherwise this one may have been given a snapshot.
   const isRepaired = isOldCopy && survey.isSetBack && around.dissent?.every((each) => each === found.mounts);
@@ -143,7 +144,7 @@ export function judgeDisk(
   // An earlier member may have activated it (X5).
   const mayOwnLayer = around.isHolder && spec.position > 0;
   // No operator's word settles that: the record would let the copy pass if its counts are ahead.
-  const twin = found?.mounts && around.elsewhere.find(({ mounts }) => mounts && mounts !== found.mounts);
+  const twin = found && around.elsewhere.find((each) => differInMounts(each, found));
   const findings: (ProbeFinding | false | null | undefined)[] = [
     use !== undefined && { type: "active", why: use },
     doubt !== undefined && { type: "unclear", why: doubt, isDoubt: true },

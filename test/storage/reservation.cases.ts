@@ -23,6 +23,7 @@ import {
 import {
   ALONE,
   attach,
+  identityIn,
   isContainer,
   isFree,
   memberOn,
@@ -320,6 +321,20 @@ test("X11: an external log is reserved with its file system", { skip: isContaine
     await runner.reserveDisks([]);
     assert.ok(await isFree(log));
   }
+});
+
+test("X11: so is a journal that the disk gets later", { skip: isContainer }, async (t) => {
+  t.after(() => runner.reserveDisks([]));
+  await sh("truncate -s 16M later.img later-log.img; mkfs.ext4 -qb4096 -O ^has_journal later.img");
+  await sh("mkfs.ext4 -qb4096 -O journal_dev later-log.img");
+  const [data, log] = [await attach("later.img"), await attach("later-log.img")];
+  await runner.reserveDisks([await reservationOf("later", data)]);
+  await untilFree(data, false);
+  // tune2fs refuses a reserved disk, and the holder runs it on another machine.
+  const uuid = (await sh(`blkid -p -s UUID -o value ${log}`)).trim();
+  await sh(`sleep 2; printf 'feature has_journal\\nssv journal_uuid ${uuid}\\n' | debugfs -wf - later.img`);
+  await identityIn(memberOn("later.data", data));
+  await untilFree(log, false);
 });
 
 test("X11: a disk is reserved although its link leads to a copy", { skip: isContainer }, async (t) => {

@@ -169,6 +169,55 @@ test("X9: and of an ext4's journal, which a start finds whatever number its devi
   await stop(member);
 });
 
+for (const [taken, size] of [
+  ["at rest", 4096],
+  ["during an earlier mount", 1024],
+] as const)
+  test(`X10: a copy of an external journal from ${taken} is not replayed`, async () => {
+    const [name, isAtRest] = [`aged-${size}`, taken === "at rest"];
+    await sh(`truncate -s 16M ${name}.log ${name}.img; mkfs.ext4 -qb${size} -O journal_dev ${name}.log`);
+    const [log, device] = [await attach(`${name}.log`), await attach(`${name}.img`)];
+    await sh(`mkfs.ext4 -qb${size} -J device=${log} ${device}`);
+    const member = memberOn(`${name}.data`, device);
+    await start(member);
+    if (isAtRest) await stop(member);
+    await sh(`cp ${name}.log ${name}.copy`);
+    await stop(member);
+    await start(member);
+    const known = await identityIn(member);
+    await stop(member);
+    assert.equal((await runner.survey(member, { sought: [known], isKnown: true })).isOldCopy, undefined);
+    await sh(`dd if=${name}.copy of=${log} conv=fsync status=none`);
+    assert.equal((await runner.survey(member, { sought: [known], isKnown: true })).isOldCopy, true);
+    await assert.rejects(start({ ...member, clearedDisk: known }), /or its external journal, is a copy here/);
+    await stop(member);
+  });
+
+test("a start that lacks a further device names that", async () => {
+  await sh("truncate -s 16M gone.img lone.img; mkfs.ext4 -q -b 4096 -O journal_dev gone.img");
+  const [log, device] = [await attach("gone.img"), await attach("lone.img")];
+  await sh(`mkfs.ext4 -q -b 4096 -J device=${log} ${device}; wipefs -qa ${log}`);
+  const { ambiguity } = await runner.survey(memberOn("lone.data", device), { sought: [], isKnown: false });
+  assert.match(ambiguity ?? "", /lacks its external journal/, "the node is unfit");
+  for (const [options, cause] of [
+    ["", /lacks its external journal \(UUID [\w-]+\) on this machine/],
+    ["journal_path=/dev/absent", /lacks the device \/dev\/absent on this machine/],
+  ] as const) {
+    const member = memberOn("lone.data", device, options);
+    await assert.rejects(start(member), cause);
+    await stop(member);
+  }
+});
+
+test("so does one that lacks a device of a Btrfs", { skip: noBtrfs }, async () => {
+  await sh("truncate -s 128M half.img other-half.img");
+  const [device, other] = [await attach("half.img"), await attach("other-half.img")];
+  await sh(`mkfs.btrfs -q ${device} ${other}; wipefs -qa ${other}`);
+  const member = memberOn("half.data", device);
+  await assert.rejects(start(member), /lacks 1 of its 2 devices on this machine/);
+  await stop(member);
+});
+
 test("a whole disk shows that it has been written to, without being opened", async () => {
   const path = await newDisk("watched");
   const written = watchWrites([knownDisk(path)!]);

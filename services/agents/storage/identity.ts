@@ -16,10 +16,11 @@ import type { Operation, RunProgram } from "../resources/agent.ts";
 import { DiskChoices } from "../resources/diskchoices.ts";
 import { DIRECT_READ } from "./directread.ts";
 import type { Disk, Source } from "./disks.ts";
+import { noteJournal, withJournal } from "./journals.ts";
 import { USUAL_TYPES } from "./keeperscript.ts";
 import { namesIn } from "./kernelfiles.ts";
 import { devicesWithin, extentOf, extentOfFile, extentOfMedium, mediumOf } from "./media.ts";
-import { isBtrfs, mountedPartsOf, type Parts, partsOf } from "./parts.ts";
+import { isBtrfs, journalOf, mountedPartsOf, type Parts, partsOf } from "./parts.ts";
 import { copyOf, devicesBeside } from "./signatures.ts";
 
 /** Prints `mounts` for each file system that the start of a disk could be. Zeros would pass for an old copy. */
@@ -130,7 +131,10 @@ export async function ambiguityOf(
     : `${fault}, or name the disk by an id of its own, as /dev/disk/by-id/wwn-… or virtio-…`;
 }
 
-export type Further = Pick<Parts, "devices" | "journalPath">;
+export type Further = Pick<Parts, "devices" | "journalPath"> & {
+  /** The UUID of an external journal that no device of this machine has. */
+  readonly missingJournal?: string;
+};
 
 /** What the member's name means, with its parts, and why a start could take a snapshot for one of them. */
 export async function inspect(
@@ -146,15 +150,20 @@ export async function inspect(
   if (disk === null) return { found: signature.found, ambiguity: null };
   const found =
     hasSeveralDevices && !isMounted ? await withNewestMount(signature.found, disk, run) : signature.found;
-  const [{ parts, ambiguity, ...further }, ofName]: [Parts, string | null] = await Promise.all([
+  const options = resource.parameters.options ?? "";
+  const [ofParts, ofName]: [Parts, string | null] = await Promise.all([
     isMounted && isBtrfs(found.fileSystem)
       ? { parts: mountedPartsOf(found.fileSystem) }
-      : partsOf(disk, found.fileSystem, journal, resource.parameters.options ?? ""),
+      : partsOf(disk, found.fileSystem, journal, options),
     isMounted ? null : ambiguityOf(mountedNameOf(resource), disk, found, sought),
   ]);
+  const { parts, ambiguity, ...further } = ofParts;
+  const log = journal && journalOf(ofParts, options);
+  if (!sought.some((each) => isAnother(each, found) || lacksMount(found, each))) noteJournal(found, journal);
   return {
     ...further,
-    found: { ...found, ...(parts.length > 0 && { parts }) },
+    ...(journal && !log && !ambiguity && !options.includes("journal_dev=") && { missingJournal: journal }),
+    found: { ...(log ? await withJournal(found, log, run) : found), ...(parts.length > 0 && { parts }) },
     ambiguity: ofName ?? ambiguity ?? null,
   };
 }
@@ -192,7 +201,7 @@ export async function requireClearedDisk(
   new DiskChoices(operation.runtimeDirectory).offer(operation.name, { name, ...found });
   throw new Error(
     isOld
-      ? describeOldCopy(operation.name, name)
+      ? describeOldCopy(operation.name, name, found, clearedDisk)
       : describeOtherDisk(operation.name, name, found, clearedDisk),
   );
 }

@@ -9,6 +9,8 @@ export const USUAL_TYPES = "ext4 ext3 ext2 xfs btrfs";
 const BLKFLSBUF = process.arch === "ppc64" ? 0x20001261 : 0x1261;
 /** Has a socket for each UUID. packaging/udev/94-leasehold.rules calls at all of them. */
 const SOCKETS = "/run/leasehold-disks";
+/** With the UUID of an ext4, the file that has that of its journal, by the last probe. */
+export const JOURNAL_NOTE = `${SOCKETS}/.journal-`;
 
 /**
  * A disk may hang, so no program is awaited. `said` is undefined until a later pass has the answer, which then holds
@@ -229,7 +231,8 @@ sub log_of {
 my $log = $may_search && $type =~ /^(xfs|ext)/ ? undef : '';
 sub search_logs {
   $log //= log_of($_) for kept_paths();
-  return $log ? devices_with("LOGUUID=$log") : '';
+  my $newest = ($may_search && get("${JOURNAL_NOTE}$uuid") || $log) =~ s/\n//r;
+  return $newest ? devices_with("LOGUUID=$newest") : '';
 }
 my $scanned = -9e15;
 sub scan {

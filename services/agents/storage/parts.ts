@@ -63,10 +63,15 @@ export async function partsOf(
   };
 }
 
+export const partNamesIn = (options: string): string[] =>
+  [...options.matchAll(/(?:^|,)(?:device|logdev|journal_path|rtdev)=([^,]+)/g)].map(([, name]) => name!);
+
+/** The device that a start would take for the external journal of an ext4. */
+export const journalOf = ({ journalPath }: Parts, options: string): string | undefined =>
+  journalPath ?? knownDisk(/(?:^|,)journal_path=([^,]+)/.exec(options)?.[1] ?? "")?.path;
+
 const namedPartsOf = ({ parameters }: Resource): Disk[] =>
-  [...(parameters.options ?? "").matchAll(/(?:^|,)(?:device|logdev|journal_path|rtdev)=([^,]+)/g)].flatMap(
-    ([, name]) => knownDisk(name!) ?? [],
-  );
+  partNamesIn(parameters.options ?? "").flatMap((name) => knownDisk(name) ?? []);
 
 /** The further devices: by the record, by the member's options, and those that their signature has `shown`. */
 export const furtherExtentsOf = (

@@ -7,6 +7,7 @@ import type { Operation, StartOperation } from "../resources/agent.ts";
 import { ResourceRecords } from "../resources/records.ts";
 import { realPathBy, type Source } from "./disks.ts";
 import { requireClearedDisk } from "./identity.ts";
+import { mayHaveExternalJournal } from "./journals.ts";
 import { textOf } from "./kernelfiles.ts";
 import { isWithin, type Mount } from "./mounts.ts";
 import { isBtrfs } from "./parts.ts";
@@ -93,18 +94,17 @@ export async function requireRecoverable(
     );
 }
 
-/** A file without a name leaves no trace, and gives Btrfs something to commit. */
+/** A file without a name leaves no trace, and gives the file system something to commit. */
+const COMMIT = `perl -MFcntl -e 'sysopen(my $file, $ARGV[0], 020000000 | O_DIRECTORY | O_WRONLY)' "$0" && sync -f "$0"`;
 const STAMPS: Readonly<Record<string, string>> = {
   xfs: 'fsfreeze --freeze "$0" && fsfreeze --unfreeze "$0"',
-  btrfs: `perl -MFcntl -e 'sysopen(my $file, $ARGV[0], 020000000 | O_DIRECTORY | O_WRONLY)' "$0" && sync -f "$0"`,
+  btrfs: COMMIT,
 };
 
-/** XFS and Btrfs write no superblock when they are mounted, so nothing would tell the disk from a copy (X10). */
-export async function stampMount(
-  { at, type, options }: Mount,
-  { launch, warn }: StartOperation,
-): Promise<void> {
-  const script = STAMPS[type];
+/** XFS, Btrfs and an external journal write no superblock at a mount, so nothing would tell them from a copy (X10). */
+export async function stampMount(mount: Mount, { launch, warn }: StartOperation): Promise<void> {
+  const { at, type, options } = mount;
+  const script = mayHaveExternalJournal(mount) ? COMMIT : STAMPS[type];
   if (script === undefined || options.includes("ro")) return;
   const { status, summary } = await launch(["sh", "-c", script, at]);
   if (status !== 0)

@@ -1,0 +1,46 @@
+/** The external journal of an ext3 or ext4. Linux replays any device that has its UUID, however old (X10). */
+import { mkdirSync, renameSync, writeFileSync } from "node:fs";
+import { basename, dirname } from "node:path";
+import type { DiskIdentity } from "../../disknames.ts";
+import type { RunProgram } from "../resources/agent.ts";
+import { attempt } from "../tags.ts";
+import { DIRECT_READ } from "./directread.ts";
+import { knownDisk } from "./disks.ts";
+import { JOURNAL_NOTE } from "./keeperscript.ts";
+import { namesIn, realPathOf, textOf } from "./kernelfiles.ts";
+import type { Mount } from "./mounts.ts";
+
+/** Prints the start of its UUID and the number of its oldest transaction. Its own superblock follows that of ext4. */
+const SEQUENCE = `${DIRECT_READ} "$0" 69632 | perl -e 'read(STDIN, my $start, 69632);
+my ($log, $id) = unpack(q(@1048 V @1128 N), $start);
+my ($magic, $sequence) = unpack(q(N @24 N), substr($start, $log ? 1024 << $log : 2048));
+print("$id $sequence") if $magic == 0xc03b3998'`;
+
+/** Adds the numbers of the journal at `path` to those of the last mount. */
+export async function withJournal(found: DiskIdentity, path: string, run: RunProgram): Promise<DiskIdentity> {
+  const { output } = await run(["sh", "-c", SEQUENCE, path]);
+  const [numbers] = /^\d+ \d+$/m.exec(output) ?? [];
+  return found.mounts && numbers ? { ...found, mounts: `${found.mounts} ${numbers}` } : found;
+}
+
+/** Linux lists an internal one by the device and its inode, and an external one by its own device. */
+export function mayHaveExternalJournal({ type, source }: Mount): boolean {
+  const device = /^ext[34]$/.test(type) && knownDisk(source);
+  const [name, journals] = [
+    device && realPathOf(`/sys/dev/block/${device.number}`),
+    namesIn("/proc/fs/jbd2"),
+  ];
+  return !!name && journals.length > 0 && !journals.some((each) => each.startsWith(`${basename(name)}-`));
+}
+
+/** A keeper reads the superblock only once, because a path may hang later. So each probe tells it of a change (X11). */
+export function noteJournal({ fileSystem }: DiskIdentity, journal = ""): void {
+  const [type = "", uuid = ""] = fileSystem.split(" ");
+  const note = JOURNAL_NOTE + uuid;
+  if (!/^ext[234]$/.test(type) || !/^[\w-]+$/.test(uuid) || textOf(note).trim() === journal) return;
+  attempt(() => {
+    mkdirSync(dirname(note), { recursive: true, mode: 0o700 });
+    writeFileSync(`${note}.${process.pid}`, `${journal}\n`);
+    renameSync(`${note}.${process.pid}`, note);
+  }, undefined);
+}
