@@ -12,8 +12,8 @@ import {
   plainRunOf,
   unendedAmong,
 } from "../../services/agents/delegation/namedcontainers.ts";
+import { WAITS } from "../../services/agents/delegation/runneroptions.ts";
 import { containerOf } from "../../services/agents/unguarded.ts";
-import { WAITS } from "./units.ts";
 
 const ENGINES = ["docker", "nerdctl", "podman"];
 export const ASK_MS = 10_000;

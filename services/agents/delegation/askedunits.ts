@@ -11,7 +11,7 @@ import {
   startsAtBoot,
 } from "../unitstate.ts";
 import { SYSTEMD_CLIENTS } from "./callcount.ts";
-import { optionsOfRun } from "./runneroptions.ts";
+import { optionsOfRun, WAITS } from "./runneroptions.ts";
 import { shellStepsIn } from "./texts.ts";
 
 const VERBS = /^(start|restart|reload-or-restart|isolate|enable|reenable)$/;
@@ -108,11 +108,9 @@ export const makesUnit = ([program = ""]: readonly string[]): boolean => basenam
 export const isOrder = (call: readonly string[]): boolean =>
   makesUnit(call) ? !optionsOfRun(call).includes("--user") : namesToStart(call).length > 0;
 
-const WAITS = /^(--(wait|pipe|pty|scope)$|-[qrdG]*[Pt])/;
-
 /** Whether this call of `systemd-run` lasts as long as its program. Pure. */
 export const waitsForItsUnit = (call: readonly string[]): boolean =>
-  optionsOfRun(call).some((each) => WAITS.test(each));
+  optionsOfRun(call).some((each) => each === "--scope" || WAITS.test(each));
 
 /** Podman has systemd run a container's health checks and name server. `systemctl.sh` lets them pass too. */
 export const OF_PODMAN = / healthcheck run |\/aardvark-dns /;

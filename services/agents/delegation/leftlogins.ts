@@ -40,6 +40,7 @@ sub units_of_run {
   my @question = ('-n1', '-ocat', "--output-fields=$whose" . 'UNIT', $whose . "INVOCATION_ID=$run");
   return $logged{"$manager $run"} ||= (ask_by('journalctl', $manager, @question) =~ /^(\S+\.service)$/m)[0] // ();
 }
+my %is_behind;
 sub is_jobs_task {
   my ($manager, $state) = @_;
   my ($key, $is_gone) = ("$manager $state->{Id}", $state->{LoadState} eq 'not-found');
@@ -47,8 +48,9 @@ sub is_jobs_task {
   # Of a server, only the preparation is the job's work.
   return 0 if $state->{Type} ne 'oneshot' && ($state->{ActiveState} ne 'failed' || $state->{ExecMainPID});
   return 1 if $of_systemd{$key} || $followers{$key};
-  return !is_machines($manager, $state, 0) && grep { needed_by($manager, $_, $state) }
-    map { /^$manager (.*)/ } keys %of_systemd;
+  my @called = sort map { /^$manager (.*)(?<!\.scope)$/ } keys %of_systemd or return 0;
+  return $is_behind{"$key @called"} //=
+    !is_machines($manager, $state, 0) && grep { needed_by($manager, $_, $state) } @called;
 }
 # Their states, as units_at_work gives them. What a command has left by its own orderly end is meant to stay.
 sub logins_left {

@@ -5,12 +5,15 @@
 
 export const FLAGS = [
   "collect empower help ignore-failure no-ask-password no-block no-pager now on-clock-change on-timezone-change",
-  "pipe pty pty-late quiet remain-after-exit same-dir scope send-sighup shell slice-inherit system tty user",
-  "verbose version via-shell wait",
+  "pipe pty pty-late quiet remain-after-exit same-dir same-root-dir scope send-sighup shell slice-inherit system",
+  "tty user verbose version via-shell wait",
 ].flatMap((line) => line.split(" ").map((name) => `--${name}`));
 
 /** Matches an option whose value is the next word, unless it is one of `FLAGS`. */
-export const HAS_VALUE = /^(--[\w-]+|-[qrdGPtTSv]*[upEHMCgD])$/;
+export const HAS_VALUE = /^(--[\w-]+|-[qrRdGPtTSv]*[upEHMCgD])$/;
+
+/** Matches an option with which the client waits for the end of its unit. */
+export const WAITS = /^(--(wait|pipe|pty|pty-late|tty|shell)|-[qrRdGv]*[PtTS]\w*)$/;
 
 /** A long option may be abbreviated. `--slice` is none. */
 function inFull(word: string): string {
