@@ -331,7 +331,7 @@ while (($is_running = reap() || find_orphans() || start_stand_in($orders)) && !$
     notice_mounts();
     look_at_clients(kill_at());
     look_at_newest() if unconfirmed_runs();
-    send_scout($orders) if has_units();
+    note_logins(monotonic_micros()), send_scout($orders) if has_units();
     $look_at = now() + (now() - $began > 5 ? 500 : 50);
   }
   report('exited', names_of_children()) if defined $code && !$has_exited++;

@@ -5,46 +5,80 @@
 
 /** A part of `PERL_ENDING`. */
 export const PERL_LEFT_LOGINS = String.raw`
-sub runs_of {
-  my $units = runtime_of($_[0]) . '/units';
-  opendir(my $folder, $units) or return;
-  return map { /^invocation:(.*)/ ? (readlink("$units/$_") // '-' => $1) : () } readdir($folder);
-}
-# By scope, what is known of its opener: the run of one that has outlived that, or else the pid of a unit's command.
-sub openers_since {
-  my ($since, %opener) = @_;
-  my %unit_of = map { runs_of($_) } managers_of('--system', keys %of_systemd, keys %followers);
-  for my $scope (grep { /^(session-|run-|snap\.).*\.scope$/ } values %unit_of) {
-    next if !has_begun_since($since, '--system', $scope);
-    if (my ($id) = $scope =~ /^session-(\w+)/) {
-      my %session = get("/run/systemd/sessions/$id") =~ /^(\w+)=(.*)/mg;
-      next if !$session{LEADER} || $session{REMOTE} || $session{MONOTONIC} < $since - 1000000;
-      my $is_open = get("/proc/$session{LEADER}/cgroup") =~ m{/\Q$scope\E$}m;
-      my $run = $is_open && !variable_of($session{LEADER}, 'TRIGGER_UNIT')
-        && variable_of($session{LEADER}, 'INVOCATION_ID');
-      $opener{$scope} = $is_open ? $run : $session{LEADER} if !$is_open || $run && !$unit_of{$run};
-    } else {
-      my @commands = map { variable_of($_, 'SYSTEMD_EXEC_PID') // () } processes_in([".*/\Q$scope\E"]);
-      $opener{$scope} = $commands[0] if @commands && !-e "/proc/$commands[0]";
-    }
+# By scope, the run and the command that have opened it. By run, its unit as "MANAGER UNIT".
+my (%run_behind, %opener_of, %unit_of_run, %is_triggered);
+sub present_runs {
+  my %units;
+  for my $manager (managers_of('--system', keys %of_systemd, keys %followers)) {
+    opendir(my $folder, runtime_of($manager) . '/units') or next;
+    $units{run_of($manager, $_)} = "$manager $_" for map { /^invocation:(.*)/ } readdir($folder);
   }
-  return %opener;
+  @unit_of_run{keys %units} = values %units;
+  return %units;
 }
-# systemd forgets a run that has succeeded.
+# sudo and env -i drop that variable, and systemd-run --scope gives it the scope's own.
+sub run_above {
+  my ($scope, $pid) = @_;
+  for (; $pid > 1; ($pid) = parent_and_birth($pid)) {
+    my $run = variable_of($pid, 'INVOCATION_ID');
+    next if !$run || $run eq run_of('--system', $scope);
+    $is_triggered{$run} = 1 if variable_of($pid, 'TRIGGER_UNIT');
+    return $run;
+  }
+  return;
+}
+# Returns the scopes. The guard looks often, because their openers may end at any time. It searches the processes only
+# for those that have begun since then, or that a task has had.
+sub note_logins {
+  my ($since) = @_;
+  opendir(my $folder, '/run/systemd/units') or return;
+  my @scopes = map { /^invocation:((?:session-|run-|snap\.).*\.scope)$/ } readdir($folder);
+  for my $scope (grep { !$run_behind{$_} } @scopes) {
+    my %session = $scope =~ /^session-(\w+)/ ? get("/run/systemd/sessions/$1") =~ /^(\w+)=(.*)/mg : ();
+    if ($session{REMOTE}) { $run_behind{$scope} = '-'; next }
+    my $is_open = get("/proc/$session{LEADER}/cgroup") =~ m{/\Q$scope\E$}m;
+    next if !$is_open && !$was_awaited{"--system $scope"} && !has_begun_since($since, '--system', $scope);
+    my @inside = $is_open ? $session{LEADER} : processes_in([".*/\Q$scope\E"]);
+    ($opener_of{$scope}) = $session{LEADER} || map { variable_of($_, 'SYSTEMD_EXEC_PID') // () } @inside;
+    ($run_behind{$scope}) = map { run_above($scope, $_) } @inside;
+    present_runs() if $run_behind{$scope};
+  }
+  return @scopes;
+}
 my %logged;
-sub units_of_run {
-  my ($manager, $run) = @_;
-  my @named = grep { /^$manager / && $of_systemd{$_}[1] eq $run } keys %of_systemd;
-  return map { (split)[1] } @named if @named || $run !~ /^[0-9a-f]{32}$/;
-  my $whose = $manager eq '--system' ? '' : 'USER_';
-  my @question = ('-n1', '-ocat', "--output-fields=$whose" . 'UNIT', $whose . "INVOCATION_ID=$run");
-  return $logged{"$manager $run"} ||= (ask_by('journalctl', $manager, @question) =~ /^(\S+\.service)$/m)[0] // ();
+# The last line of the journal's answer that has this form.
+sub last_logged {
+  my ($manager, $field, $form, @matches) = @_;
+  my @question = (qw(--boot --all -n20 -ocat), "--output-fields=$field", @matches);
+  return $logged{"$manager @question"} ||= (ask_by('journalctl', $manager, @question) =~ /^($form)$/mg)[-1];
+}
+# For an opener that was not seen in time: systemd knows the command of a failed unit, and su logs its login.
+sub trace_openers {
+  my ($since, @scopes) = @_;
+  my $listing = ask_systemd('--system', qw(list-units --state=failed,auto-restart --type=service --plain --full));
+  my @failed = $listing =~ /^\W*(\S+\.service) /mg;
+  my %run_of = map { $_->{ExecMainPID} => $_->{InvocationID} } @failed ? states_of('--system', @failed) : ();
+  my $from = int(time() - (monotonic_micros() - $since) / 1e6 - 2);
+  $run_behind{$_} = $run_of{$opener_of{$_}} || last_logged('--system', '_SYSTEMD_INVOCATION_ID', '[0-9a-f]{32}',
+    '--reverse', "--since=\@$from", "_PID=$opener_of{$_}") for @scopes;
+}
+sub unit_of_run {
+  my ($run) = @_;
+  my ($key) = $unit_of_run{$run} || grep { $of_systemd{$_}[1] eq $run } keys %of_systemd;
+  for my $manager ($key || $run !~ /^[0-9a-f]{32}$/ ? () : managers_of(keys %of_systemd, keys %followers)) {
+    my $whose = $manager eq '--system' ? '' : 'USER_';
+    my $unit = last_logged($manager, $whose . 'UNIT', '\S+\.service', $whose . "INVOCATION_ID=$run");
+    return "$manager $unit" if $unit;
+  }
+  return $key;
 }
 my %is_behind;
 sub is_jobs_task {
-  my ($manager, $state) = @_;
-  my ($key, $is_gone) = ("$manager $state->{Id}", $state->{LoadState} eq 'not-found');
-  return 1 if $of_systemd{$key} && ($of_systemd{$key}[0] || $is_gone);
+  my ($key) = @_;
+  my ($manager, $unit) = split(' ', $key);
+  return 1 if $of_systemd{$key} && $of_systemd{$key}[0];
+  my ($state) = states_of($manager, $unit) or return $of_systemd{$key} || $was_awaited{$key};
+  return !!$of_systemd{$key} if $state->{LoadState} eq 'not-found';
   # Of a server, only the preparation is the job's work.
   return 0 if $state->{Type} ne 'oneshot' && ($state->{ActiveState} ne 'failed' || $state->{ExecMainPID});
   return 1 if $of_systemd{$key} || $followers{$key};
@@ -52,27 +86,24 @@ sub is_jobs_task {
   return $is_behind{"$key @called"} //=
     !is_machines($manager, $state, 0) && grep { needed_by($manager, $_, $state) } @called;
 }
-# Their states, as units_at_work gives them. What a command has left by its own orderly end is meant to stay.
+# The states of those that an ended run of the job's task has opened, as units_at_work gives them.
 sub logins_left {
   my @times = (map({ $called_since{$_} // $of_systemd{$_}[2] } keys %of_systemd), map { $_->[0] } values %followers);
   my ($since) = sort { $a <=> $b } grep { $_ } @times;
-  my %opener = $ENV{LEASE_MARK} && $since ? openers_since($since) : () or return;
+  my @scopes = $ENV{LEASE_MARK} && $since ? note_logins($since) : () or return;
+  my @unknown = grep { !$run_behind{$_} && $opener_of{$_} }
+    grep { $was_awaited{"--system $_"} || has_begun_since($since, '--system', $_) } @scopes;
+  trace_openers($since, @unknown) if @unknown;
+  my %is_present = present_runs();
   my %is_jobs;
-  for my $manager (managers_of(keys %of_systemd, keys %followers)) {
-    my $listing = ask_systemd($manager, qw(list-units --state=failed,auto-restart --type=service --plain --full));
-    my @failed = $listing =~ /^\W*(\S+\.service) /mg;
-    for my $state (@failed ? states_of($manager, @failed) : ()) {
-      my @marks = (@$state{qw(InvocationID ExecMainPID)}, "@$state{qw(ExecCondition ExecStartPre)}" =~ /pid=(\d+)/g);
-      my %is_mark = map { $_ => 1 } @marks;
-      my @own = grep { $is_mark{$_} } values %opener;
-      @is_jobs{@own} = (1) x @own if @own && is_jobs_task($manager, $state);
-    }
-    for my $run (grep { !$is_jobs{$_} && length == 32 } values %opener) {
-      my @units = grep { $_ } units_of_run($manager, $run) or next;
-      $is_jobs{$run} = grep { is_jobs_task($manager, $_) } states_of($manager, @units);
-    }
-  }
-  my @scopes = grep { $is_jobs{$opener{$_}} } keys %opener or return;
+  @scopes = grep {
+    my $run = $run_behind{$_};
+    # A start joins a run that is under way. Any other that is older, or a timer's, is the machine's.
+    my $counts = $was_awaited{"--system $_"} || grep({ $_->[1] eq $run } values %of_systemd)
+      || !$is_triggered{$run} && has_begun_since($since, '--system', $_);
+    my $key = $run && $run ne '-' && $counts && !$is_present{$run} && unit_of_run($run);
+    $key =~ /\.service$/ && ($is_jobs{$key} //= is_jobs_task($key));
+  } @scopes or return;
   my @states = states_of('--system', @scopes) or return map { ("--system $_" => undef) } @scopes;
   return map { ("--system $_->{Id}" => $_) } grep { !is_over($_) } @states;
 }`;

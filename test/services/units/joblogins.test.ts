@@ -6,56 +6,103 @@ import { machine } from "./machine.ts";
 import { hasLogind } from "./members.ts";
 
 const LOGIN = `su - -c '${WORK} | cat'`;
-const OVERRUNS = "TimeoutStartSec=4";
+const GOES_ON = "until [ -e /run/go ]; do sleep 0.1; done";
+const [STOP, GO] = ["systemctl stop dump", ": >/run/go"];
 
-/** The job's command starts `unit`, and ends with that start. */
-async function runJob(t: TestContext, script: string, lines: string, unit = "dump"): Promise<void> {
-  const task = "[Service]\nType=oneshot";
-  const command = lines.includes("ExecStart") ? "" : "ExecStart=sh /run/dump.sh";
-  await machine.write("/run/dump.sh", `${script}\ntrue\n`);
-  await machine.write("/etc/systemd/system/dump.service", `${task}\n${lines}\n${command}\n`);
-  for (const [name, bond] of [
-    ["upload", "Requires=dump.service\nAfter=dump.service"],
-    ["prepare", "OnSuccess=dump.service"],
-  ])
-    await machine.write(
-      `/etc/systemd/system/${name}.service`,
-      `[Unit]\n${bond}\n${task}\nExecStart=sleep 1\n`,
-    );
-  await machine.run(["systemctl", "daemon-reload"]);
-  t.after(() =>
-    machine.tryRun(["sh", "-c", `systemctl stop dump; pkill -fx '${WORK}'; systemctl reset-failed`]),
-  );
-  await startJob(`systemctl start ${unit}`);
-  await untilGone();
+interface Scene {
+  readonly script?: string;
+  /** Of dump.service, which runs the script unless these have a command. */
+  readonly lines?: string;
+  readonly before?: string;
+  readonly job?: string;
+  /** Ends the task once its work runs. */
+  readonly end: string;
 }
 
-for (const [what, script, lines, unit] of [
-  ["a script's su, at the task's timeout", LOGIN, OVERRUNS],
-  ["su as the task's command", "", `${OVERRUNS}\nExecStart=${LOGIN}`],
-  ["su as a preparation", "", `${OVERRUNS}\nExecStartPre=${LOGIN}\nExecStart=true`],
-  ["PAMName=", WORK, `${OVERRUNS}\nUser=root\nPAMName=login`],
-  ["a scope", `systemd-run --scope ${WORK}`, OVERRUNS],
-  ["an su in the background, at the task's success", `${LOGIN} & sleep 3`, ""],
-  ["a task behind another, at its timeout", LOGIN, OVERRUNS, "upload"],
-  ["a task behind another, at its success", `${LOGIN} & sleep 3`, "", "upload"],
-  ["a follower", LOGIN, OVERRUNS, "prepare"],
-] as const)
+/** Returns whether the work has outlasted the job. */
+async function outlasts(
+  t: TestContext,
+  { script = "", lines = "", before = "", job = "systemctl start dump", end }: Scene,
+) {
+  const task = "[Service]\nType=oneshot";
+  const units = {
+    dump: `${task}\n${lines}\n${lines.includes("ExecStart") ? "" : "ExecStart=sh /run/dump.sh"}`,
+    upload: `[Unit]\nRequires=dump.service\nAfter=dump.service\n${task}\nExecStart=true`,
+    prepare: `[Unit]\nOnSuccess=dump.service\n${task}\nExecStart=sleep 1`,
+    stranger: `${task}\nExecStart=sh -c "${LOGIN}; true"`,
+  };
+  await machine.write("/run/dump.sh", `${script}\ntrue\n`);
+  for (const [name, text] of Object.entries(units))
+    await machine.write(`/etc/systemd/system/${name}.service`, `${text}\n`);
+  await machine.run(["sh", "-c", `rm -f /run/go; systemctl daemon-reload; ${before}`]);
+  t.after(() => machine.tryRun(["sh", "-c", `${STOP}; pkill -fx '${WORK}'; systemctl reset-failed`]));
+  await startJob(job);
+  await machine.run(["sh", "-c", end]);
+  await untilGone();
+  return works();
+}
+
+const ENDED: Record<string, Scene> = {
+  "a script's su": { script: LOGIN, end: STOP },
+  "su as the task's command": { lines: `ExecStart=${LOGIN}`, end: STOP },
+  "su as a preparation": { lines: `ExecStartPre=${LOGIN}\nExecStart=true`, end: STOP },
+  "PAMName=": { script: WORK, lines: "User=root\nPAMName=login", end: STOP },
+  "a scope": { script: `systemd-run --scope ${WORK}`, end: STOP },
+  "an su in the background of a task that succeeds": { script: `${LOGIN} & ${GOES_ON}`, end: GO },
+  "a task behind another": { script: LOGIN, job: "systemctl start upload", end: STOP },
+  "a task behind another that succeeds": {
+    script: `${LOGIN} & ${GOES_ON}`,
+    job: "systemctl start upload",
+    end: GO,
+  },
+  "a failure that the job resets": {
+    lines: `ExecStart=${LOGIN}`,
+    job: "systemctl start dump; systemctl reset-failed",
+    end: STOP,
+  },
+  "a transient unit that systemd forgets": {
+    job: `systemd-run --wait -G -u brief ${LOGIN}`,
+    end: "systemctl stop brief",
+  },
+  "an su without the unit's variables": { script: `env -i /bin/${LOGIN}`, end: STOP },
+  "su after the task's command": { lines: `ExecStart=true\nExecStartPost=${LOGIN}`, end: STOP },
+  "a task that kills its su, and succeeds": { script: `${LOGIN} & ${GOES_ON}; kill $!; wait`, end: GO },
+  "a daemon in a login that has ended": {
+    script: `su - -c 'setsid -f ${WORK}; sleep 1'; ${GOES_ON}`,
+    end: GO,
+  },
+  "a timer's run that the job joins": {
+    script: LOGIN,
+    lines: "Environment=TRIGGER_UNIT=dump.timer",
+    before: "systemctl start --no-block dump; sleep 4",
+    end: `sleep 3; ${STOP}`,
+  },
+  "a follower": { script: LOGIN, job: "systemctl start prepare", end: STOP },
+};
+for (const [what, scene] of Object.entries(ENDED))
   test(`G13: a login ends with the job although its task has ended first: ${what}`, async (t) => {
     if (!(await hasLogind())) return t.skip("no logind");
-    await runJob(t, script, lines, unit);
-    assert.equal(await works(), false);
+    assert.equal(await outlasts(t, scene), false);
   });
 
-for (const [what, script, lines] of [
-  ["a daemon in a login that has ended", `su - -c 'setsid -f ${WORK}'; sleep 3`, ""],
-  ["the login of a unit that remains", `${LOGIN} & sleep 3`, "RemainAfterExit=yes"],
-  ["a stranger's login", "systemctl start --no-block stranger; sleep 9", OVERRUNS],
-] as const)
+const SPARED: Record<string, Scene> = {
+  "the login of a task's earlier run": {
+    script: `[ -e /run/go ] && { ${LOGIN} & sleep 6; } || sleep 2`,
+    before: `${GO}; systemctl start dump; rm /run/go`,
+    end: "true",
+  },
+  "the login of a unit that remains": {
+    script: `${LOGIN} & ${GOES_ON}`,
+    lines: "RemainAfterExit=yes",
+    end: GO,
+  },
+  "a stranger's login": {
+    script: `systemctl start --no-block stranger; ${GOES_ON}`,
+    end: `${STOP} stranger`,
+  },
+};
+for (const [what, scene] of Object.entries(SPARED))
   test(`a job leaves ${what} alone`, async (t) => {
     if (!(await hasLogind())) return t.skip("no logind");
-    const stranger = `[Service]\nType=oneshot\nTimeoutStartSec=2\nExecStart=sh -c "${LOGIN}; true"\n`;
-    await machine.write("/etc/systemd/system/stranger.service", stranger);
-    await runJob(t, script, lines);
-    assert.equal(await works(), true);
+    assert.equal(await outlasts(t, scene), true);
   });
