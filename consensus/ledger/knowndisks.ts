@@ -25,12 +25,15 @@ const growthOf = (later: DiskIdentity, earlier: DiskIdentity): number[] => {
   return now!.map((value, at) => value - then![at]!);
 };
 
+/** How many of the numbers precede those of an external journal. */
+const OF_DISK = 4;
+
 /** Transactions are counted in 32 bits, so a journal that is far ahead would seem to lag too. */
 const LAG_MAX = 2 ** 26;
 
 /** Whether `later` has the same external journal as `earlier`, in an older state. */
 export function hasOldJournal(later: DiskIdentity, earlier: DiskIdentity): boolean {
-  const [journal, transactions = 0] = growthOf(later, earlier).slice(4);
+  const [journal, transactions = 0] = growthOf(later, earlier).slice(OF_DISK);
   return journal === 0 && (transactions | 0) < 0 && (transactions | 0) > -LAG_MAX;
 }
 
@@ -42,6 +45,13 @@ export function lacksMount(later: DiskIdentity, earlier: DiskIdentity): boolean 
   const [age = 0, count = 0, written = 0, checked = 1] = growthOf(later, earlier);
   const isOld = age < 0 || written < 0 || (age > 0 && count <= 0 && checked === 0);
   return !isAnother(later, earlier) && (isOld || hasOldJournal(later, earlier));
+}
+
+/** A holder that sees a copy of its journal cannot tell which to read, so the record keeps what it has of that. */
+export function renewedMounts(found: DiskIdentity, known: DiskIdentity): string {
+  const [now, then] = [found, known].map(({ mounts = "" }) => mounts.split(" "));
+  const isKept = now!.length < then!.length || hasOldJournal(found, known);
+  return (isKept ? [...now!.slice(0, OF_DISK), ...then!.slice(OF_DISK)] : now!).join(" ");
 }
 
 /** Whether two readings of a disk at rest disagree. One node may lack its external journal. */

@@ -130,6 +130,23 @@ test("X10: a half of a Btrfs mirror that lags is no copy", { skip: noBtrfs }, as
   assert.deepEqual([isOldCopy, isSetBack], [true, undefined], "once the newer half is lost");
 });
 
+test("X10: any other device of a Btrfs that lags is one", { skip: noBtrfs }, async () => {
+  await sh("truncate -s 300M span1.img span2.img; mkfs.btrfs -qK -d single span1.img span2.img");
+  await sh("cp span2.img span2.copy");
+  const devices = [await attach("span1.img"), await attach("span2.img")];
+  const member = memberOn("span.data", devices[0]!, `device=${devices[1]}`);
+  await start(member);
+  const known = await identityIn(member);
+  await stop(member);
+  const look = () => runner.survey(member, { sought: [known], isKnown: true });
+  assert.equal((await look()).isOldCopy, undefined);
+  await sh("mount -t tmpfs hidden /sys/fs");
+  const { ambiguity } = await look().finally(() => sh("umount /sys/fs"));
+  assert.match(ambiguity ?? "", /bind that into this container/);
+  await sh(`dd if=span2.copy of=${devices[1]} bs=1M count=1 conv=fsync status=none`);
+  assert.equal((await look()).isOldCopy, true);
+});
+
 for (const [type, skip] of [
   ["xfs", noXfs],
   ["btrfs", noBtrfs],

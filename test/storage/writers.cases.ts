@@ -17,6 +17,7 @@ import {
   newDisk,
   noAgents,
   noBtrfs,
+  noXfs,
   withId,
   writeTable,
 } from "./loops.ts";
@@ -185,9 +186,13 @@ for (const [taken, size] of [
     await stop(member);
     await start(member);
     const known = await identityIn(member);
+    const beside = await attach(`${name}.copy`);
+    const { mounts } = await runner.survey(member, { sought: [known], isKnown: true });
+    assert.equal(mounts, known.mounts, "the holder keeps the record while it sees the copy");
+    await sh(`cp ${name}.copy ${name}.old; wipefs -qa ${beside}`);
     await stop(member);
     assert.equal((await runner.survey(member, { sought: [known], isKnown: true })).isOldCopy, undefined);
-    await sh(`dd if=${name}.copy of=${log} conv=fsync status=none`);
+    await sh(`dd if=${name}.old of=${log} conv=fsync status=none`);
     assert.equal((await runner.survey(member, { sought: [known], isKnown: true })).isOldCopy, true);
     await assert.rejects(start({ ...member, clearedDisk: known }), /or its external journal, is a copy here/);
     await stop(member);
@@ -209,7 +214,26 @@ test("a start that lacks a further device names that", async () => {
   }
 });
 
-test("so does one that lacks a device of a Btrfs", { skip: noBtrfs }, async () => {
+test("a node with an old copy of an XFS log is unfit", { skip: noXfs }, async () => {
+  await sh("truncate -s 320M split.img; truncate -s 64M split.log");
+  const [device, log] = [await attach("split.img"), await attach("split.log")];
+  await sh(`mkfs.xfs -qK -l logdev=${log} ${device}`);
+  const member = memberOn("split.data", device, `logdev=${log}`);
+  const fault = async () => (await runner.survey(member, { sought: [], isKnown: false })).ambiguity;
+  for (const step of ["true", "cp split.log split.old"]) {
+    assert.equal(await fault(), undefined);
+    await sh(step);
+    await start(member);
+    await stop(member);
+  }
+  assert.equal(await fault(), undefined);
+  await sh(`dd if=split.old of=${log} bs=1M conv=fsync status=none`);
+  assert.match((await fault()) ?? "", /is at most an old copy/);
+  await assert.rejects(start(member), /is at most an old copy/);
+  await stop(member);
+});
+
+test("a start names the missing devices of a Btrfs", { skip: noBtrfs }, async () => {
   await sh("truncate -s 128M half.img other-half.img");
   const [device, other] = [await attach("half.img"), await attach("other-half.img")];
   await sh(`mkfs.btrfs -q ${device} ${other}; wipefs -qa ${other}`);

@@ -15,13 +15,13 @@ import type { Resource, ResourceSpec } from "../../port.ts";
 import type { Operation, RunProgram } from "../resources/agent.ts";
 import { DiskChoices } from "../resources/diskchoices.ts";
 import { DIRECT_READ } from "./directread.ts";
-import type { Disk, Source } from "./disks.ts";
-import { noteJournal, withJournal } from "./journals.ts";
+import { type Disk, knownDisk, type Source } from "./disks.ts";
+import { isOldLog, noteJournal, withJournal } from "./journals.ts";
 import { USUAL_TYPES } from "./keeperscript.ts";
 import { namesIn } from "./kernelfiles.ts";
 import { devicesWithin, extentOf, extentOfFile, extentOfMedium, mediumOf } from "./media.ts";
-import { isBtrfs, journalOf, mountedPartsOf, type Parts, partsOf } from "./parts.ts";
-import { copyOf, devicesBeside } from "./signatures.ts";
+import { isBtrfs, journalOf, mountedPartsOf, type Parts, partNamesIn, partsOf } from "./parts.ts";
+import { copyOf, devicesBeside, hidesMounts } from "./signatures.ts";
 
 /** Prints `mounts` for each file system that the start of a disk could be. Zeros would pass for an old copy. */
 const MOUNTS = `read(STDIN, my $start, 69632) or exit 1; $start .= "\\0" x 69632;
@@ -45,6 +45,9 @@ for type in ${USUAL_TYPES}; do
   case $? in 0) exit 0 ;; 2 | 8) ;; *) exit 1 ;; esac
 done`;
 
+const HIDDEN_DEVICES =
+  "is a Btrfs on several devices, and only /sys/fs/btrfs shows which are mounted; bind that into this container";
+
 const WITHOUT_DISK = /^(fuse(\.|$)|9p$|virtiofs$|overlay$|tmpfs$)/;
 
 async function read({ disk, image }: Source, run: RunProgram, isMounted: boolean) {
@@ -60,22 +63,34 @@ async function read({ disk, image }: Source, run: RunProgram, isMounted: boolean
   return {
     found: { fileSystem: type && uuid ? `${type} ${uuid}` : "", medium, ...(mounts && { mounts }) },
     journal,
-    hasSeveralDevices: Number(valueFor(`DEVICES_${type}`)) > 1,
+    deviceCount: Number(valueFor(`DEVICES_${type}`) ?? 1),
   };
 }
 
-/** A device of a mirrored Btrfs lags if it has been away. Its mount goes by the newest. */
-async function withNewestMount(
+async function isMirrored(path: string, run: RunProgram): Promise<boolean> {
+  const kinds = 'btrfs inspect-internal dump-tree -t chunk "$0" | grep -o "stripe_len .*" | sort -u';
+  const chunks = (await run(["sh", "-c", kinds, path])).output.match(/^stripe_len .*/gm) ?? [];
+  return chunks.length > 0 && chunks.every((each) => /RAID[156]/.test(each));
+}
+
+/** A Btrfs is as old as its oldest device. One device of a mirror may lag, because the others have all of it. */
+async function withMountOfAll(
   found: DiskIdentity,
-  { number }: Disk,
+  named: Disk,
+  count: number,
   run: RunProgram,
 ): Promise<DiskIdentity> {
-  const generations = [Number(found.mounts)];
-  for (const disk of (await devicesBeside(number, found.fileSystem)).found) {
+  const devices = [{ path: named.path, generation: Number(found.mounts) }];
+  for (const disk of (await devicesBeside(named.number, found.fileSystem)).found) {
     const other = await identityOf({ disk, image: null }, run, { isMounted: true });
-    if (other?.fileSystem === found.fileSystem) generations.push(Number(other.mounts));
+    if (other?.fileSystem === found.fileSystem)
+      devices.push({ path: disk.path, generation: Number(other.mounts) });
   }
-  return { ...found, mounts: `${Math.max(...generations)}` };
+  // Any beyond its count are copies beside their originals, which `ambiguityOf` names.
+  const newestFirst = devices.toSorted((a, b) => b.generation - a.generation).slice(0, count);
+  const [newest, oldest] = [newestFirst[0]!, newestFirst.at(-1)!];
+  const mayLag = oldest.generation < newest.generation && (await isMirrored(newest.path, run));
+  return { ...found, mounts: `${(mayLag ? newestFirst.at(-2)! : oldest).generation}` };
 }
 
 /** Without its parts. Null if there is nothing to read, as with DRBD on a secondary. */
@@ -132,9 +147,36 @@ export async function ambiguityOf(
 }
 
 export type Further = Pick<Parts, "devices" | "journalPath"> & {
-  /** The UUID of an external journal that no device of this machine has. */
-  readonly missingJournal?: string;
+  /** Which further device this machine lacks, with the remedy. */
+  readonly lack?: string;
 };
+
+async function missingPartOf(
+  { found, journal, deviceCount }: NonNullable<Awaited<ReturnType<typeof read>>>,
+  named: Disk,
+  parts: Parts,
+  options: string,
+  run: RunProgram,
+): Promise<string | null> {
+  const names = partNamesIn(options);
+  // A seed device has another UUID.
+  const present = new Set(
+    [named, ...(parts.devices ?? []), ...names.flatMap((name) => knownDisk(name) ?? [])].map(
+      ({ number }) => number,
+    ),
+  );
+  const absent = deviceCount - present.size;
+  if (isBtrfs(found.fileSystem))
+    return absent > 0 && !/(^|,)degraded(,|$)/.test(options)
+      ? `${absent} of its ${deviceCount} devices`
+      : null;
+  const unknown = names.find((name) => knownDisk(name) === null);
+  if (unknown !== undefined) return `the device ${unknown}`;
+  if (journal && !journalOf(parts, options) && !options.includes("journal_dev="))
+    return `its external journal (UUID ${journal})`;
+  const [, log] = /(?:^|,)logdev=([^,]+)/.exec(options) ?? [];
+  return log && (await isOldLog(found, log, run)) ? `its log, of which ${log} is at most an old copy,` : null;
+}
 
 /** What the member's name means, with its parts, and why a start could take a snapshot for one of them. */
 export async function inspect(
@@ -146,10 +188,12 @@ export async function inspect(
 ): Promise<(Further & { readonly found: DiskIdentity; readonly ambiguity: string | null }) | null> {
   const [{ disk }, signature] = [source, await read(source, run, isMounted)];
   if (signature === null) return null;
-  const { journal, hasSeveralDevices } = signature;
+  const { journal, deviceCount } = signature;
   if (disk === null) return { found: signature.found, ambiguity: null };
   const found =
-    hasSeveralDevices && !isMounted ? await withNewestMount(signature.found, disk, run) : signature.found;
+    deviceCount > 1 && !isMounted
+      ? await withMountOfAll(signature.found, disk, deviceCount, run)
+      : signature.found;
   const options = resource.parameters.options ?? "";
   const [ofParts, ofName]: [Parts, string | null] = await Promise.all([
     isMounted && isBtrfs(found.fileSystem)
@@ -160,11 +204,16 @@ export async function inspect(
   const { parts, ambiguity, ...further } = ofParts;
   const log = journal && journalOf(ofParts, options);
   if (!sought.some((each) => isAnother(each, found) || lacksMount(found, each))) noteJournal(found, journal);
+  const name = mountedNameOf(resource);
+  const missing = !isMounted && !ambiguity && (await missingPartOf(signature, disk, ofParts, options, run));
   return {
     ...further,
-    ...(journal && !log && !ambiguity && !options.includes("journal_dev=") && { missingJournal: journal }),
+    ...(missing && {
+      lack: `${name} lacks ${missing} on this machine. Attach that, and repair nothing before`,
+    }),
     found: { ...(log ? await withJournal(found, log, run) : found), ...(parts.length > 0 && { parts }) },
-    ambiguity: ofName ?? ambiguity ?? null,
+    ambiguity:
+      ofName ?? ambiguity ?? (deviceCount > 1 && hidesMounts("btrfs") ? `${name} ${HIDDEN_DEVICES}` : null),
   };
 }
 

@@ -1,10 +1,10 @@
-/** The external journal of an ext3 or ext4. Linux replays any device that has its UUID, however old (X10). */
+/** External journals and logs. Linux replays any device that has the UUID of an ext4's, however old (X10). */
 import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import type { DiskIdentity } from "../../disknames.ts";
 import type { RunProgram } from "../resources/agent.ts";
 import { attempt } from "../tags.ts";
-import { DIRECT_READ } from "./directread.ts";
+import { DIRECT_READ, SECTOR_MAX } from "./directread.ts";
 import { knownDisk } from "./disks.ts";
 import { JOURNAL_NOTE } from "./keeperscript.ts";
 import { namesIn, realPathOf, textOf } from "./kernelfiles.ts";
@@ -21,6 +21,20 @@ export async function withJournal(found: DiskIdentity, path: string, run: RunPro
   const { output } = await run(["sh", "-c", SEQUENCE, path]);
   const [numbers] = /^\d+ \d+$/m.exec(output) ?? [];
   return found.mounts && numbers ? { ...found, mounts: `${found.mounts} ${numbers}` } : found;
+}
+
+const LOG_SECTOR = 512;
+/** Each sector of an XFS log begins with the number of its pass, or with a magic number and then that. */
+const CYCLE = `${DIRECT_READ} "$0" ${SECTOR_MAX} "$1" | perl -e 'read(STDIN, my $part, ${SECTOR_MAX});
+my ($first, $second) = unpack("N2", substr($part, $ARGV[0])); print $first == 0xfeedbabe ? $second : $first' "$2"`;
+
+/** Whether the log at `path` lacks the last write of this XFS's superblock. Linux refuses that mount. */
+export async function isOldLog({ mounts }: DiskIdentity, path: string, run: RunProgram): Promise<boolean> {
+  const [cycle, at] = [Math.floor(Number(mounts) / 2 ** 32), (Number(mounts) % 2 ** 32) * LOG_SECTOR];
+  // A new file system has no such write.
+  if (!(cycle > 0 && cycle < 2 ** 31)) return false;
+  const { output } = await run(["sh", "-c", CYCLE, path, `${at - (at % SECTOR_MAX)}`, `${at % SECTOR_MAX}`]);
+  return Number.parseInt(output, 10) < cycle;
 }
 
 /** Linux lists an internal one by the device and its inode, and an external one by its own device. */

@@ -1,12 +1,10 @@
 /** Why a mount has failed. `mount` blames the superblock for every cause, which invites a repair of a sound disk. */
 import type { Resource } from "../../port.ts";
 import type { Operation } from "../resources/agent.ts";
-import { type Disk, knownDisk, type Source } from "./disks.ts";
-import { identityOf } from "./identity.ts";
+import { knownDisk, type Source } from "./disks.ts";
+import { identityOf, inspect } from "./identity.ts";
 import { textOf } from "./kernelfiles.ts";
 import { listMounts } from "./mounts.ts";
-import { isBtrfs, partNamesIn } from "./parts.ts";
-import { devicesBeside } from "./signatures.ts";
 
 /** Prints the bytes that an XFS, a Btrfs or an ext2 to ext4 takes on this device. */
 const SIZE = `open(my $disk, "<", $ARGV[0]) or exit; read($disk, my $start, 66000);
@@ -34,42 +32,19 @@ async function twinOf(fileSystem: string, { run }: Operation): Promise<string | 
   return null;
 }
 
-/** Prints the number of devices that a Btrfs has. */
-const DEVICES = `open(my $disk, "<", $ARGV[0]) or exit; read($disk, my $start, 66000);
-print unpack(q(@65672 V), $start)`;
-
-export const journalNamed = (uuid: string): string => `its external journal (UUID ${uuid})`;
-
-export const describeLack = (name: string, part: string): string =>
-  `${name} lacks ${part} on this machine. Attach that, and repair nothing before`;
-
-/** A further device of the file system that this machine lacks. */
-async function missingPartOf(
-  { number, path }: Disk,
-  { fileSystem, journal, options }: { fileSystem: string; journal: string | undefined; options: string },
-  { run }: Operation,
-): Promise<string | null> {
-  const unknown = partNamesIn(options).find((name) => knownDisk(name) === null);
-  if (unknown !== undefined) return `the device ${unknown}`;
-  if (journal !== undefined && (await devicesBeside(number, fileSystem, journal)).found.length === 0)
-    return journalNamed(journal);
-  if (!isBtrfs(fileSystem)) return null;
-  const needed = Number((await run(["perl", "-e", DEVICES, path])).output);
-  const present = 1 + (await devicesBeside(number, fileSystem)).found.length;
-  return present < needed ? `${needed - present} of its ${needed} devices` : null;
-}
-
 /** With the remedy. Null if only `mount`'s own words are known. */
 export async function whyUnmountable(
-  { subject, parameters: { type: asked, options } }: Resource,
+  resource: Resource,
   { disk, image }: Source,
   said: string,
   operation: Operation,
 ): Promise<string | null> {
+  const { subject, parameters } = resource;
+  const { type: asked, options } = parameters;
   const path = disk?.path ?? image;
   if (path === null || /offset=/.test(options ?? "")) return null;
   const { status, output } = await operation.run(["sh", "-c", 'blkid --probe --output export "$0"', path]);
-  const [type, uuid, table, journal] = ["TYPE", "UUID", "PTTYPE", "EXT_JOURNAL"].map(
+  const [type, uuid, table] = ["TYPE", "UUID", "PTTYPE"].map(
     (key) => new RegExp(`^${key}=(.*)`, "m").exec(output)?.[1],
   );
   // blkid answers 2 if it finds no signature.
@@ -89,9 +64,8 @@ export async function whyUnmountable(
       `the file system of ${subject} has ${inMiB(needed)}, and the disk ${inMiB(size)} here. ` +
       "Rescan the disk on this machine, and repair nothing before"
     );
-  const parts = { fileSystem: `${type} ${uuid}`, journal, options: options ?? "" };
-  const missing = disk && (await missingPartOf(disk, parts, operation));
-  if (missing) return describeLack(subject, missing);
+  const { lack } = (await inspect(resource, { disk, image }, [], operation.run)) ?? {};
+  if (lack !== undefined) return lack;
   const twin = type === "xfs" ? await twinOf(`xfs ${uuid}`, operation) : null;
   if (twin !== null || !options || !/bad option/.test(said)) return twin;
   return `${subject} has ${type}, and Linux refuses to mount it with the member's options; dmesg says if one is wrong`;

@@ -12,6 +12,7 @@ import {
   lacksMount,
   mountedNameOf,
   mountOf,
+  renewedMounts,
 } from "../../disknames.ts";
 import type { ResourceSpec } from "../../port.ts";
 import { groupOf } from "../files.ts";
@@ -28,7 +29,6 @@ import { formerDisks, sequenceOf } from "./formerdisks.ts";
 import { type Further, identityOf, inspect, isSurelyNoneOf } from "./identity.ts";
 import { activeLayerOf } from "./layers.ts";
 import { devicesWithin, extentOf, extentOfMedium, isInFile, mediumOf } from "./media.ts";
-import { describeLack, journalNamed } from "./mountfailure.ts";
 import { listMounts } from "./mounts.ts";
 import { furtherExtentsOf, isBtrfs, mountedPartsOf, writerOfParts } from "./parts.ts";
 import { devicesWith } from "./signatures.ts";
@@ -61,7 +61,7 @@ export interface Survey {
   readonly mounts?: string;
   /** A volume or an array below it that is active, with the remedy (X5). */
   readonly activeLayer?: string;
-  /** That a copy answers to the name too, or that its journal is missing, with the remedy (X10). */
+  /** That a copy answers to the name too, or that a further device is missing, with the remedy (X10). */
   readonly ambiguity?: string;
   /** Why the name could not be read in time. */
   readonly hangs?: string;
@@ -139,7 +139,7 @@ async function survey(
     if (sought[0]?.mounts && (last === undefined || (isDue && !last.isDue))) {
       const { found, isMounted } = await look();
       if (isMounted && found?.mounts && !isAnother(found, sought[0]))
-        mountsRead.set(name, { mounts: found.mounts, isDue });
+        mountsRead.set(name, { mounts: renewedMounts(found, sought[0]), isDue });
     }
     const parts = sought.flatMap(({ fileSystem }) => (isBtrfs(fileSystem) ? mountedPartsOf(fileSystem) : []));
     const mounts = mountsRead.get(name)?.mounts;
@@ -199,11 +199,9 @@ async function read(
   const at = isStarted ? await mountPointOf(mountOf(spec)?.at ?? "", run) : null;
   const isMounted = listMounts().some((mount) => mount.at === at && (disk === null || isOf(disk, mount)));
   const seen = await inspect(spec, source, sought, run, { isMounted });
-  const { found, devices, missingJournal } = seen ?? {};
-  // An earlier member may bring the journal up.
-  const lack =
-    missingJournal && spec.position === 0 && describeLack(mountedNameOf(spec), journalNamed(missingJournal));
-  const ambiguity = seen?.ambiguity ?? lack;
+  const { found, devices } = seen ?? {};
+  // An earlier member may bring a further device up.
+  const ambiguity = seen?.ambiguity ?? (spec.position === 0 ? seen?.lack : undefined);
   const activeLayer = disk === null || isStarted ? null : activeLayerOf(disk.number);
   const isOld = (seen: DiskIdentity): boolean => sought.some((each) => lacksMount(seen, each));
   const attachment = disk !== null && sequenceOf(disk) && `${disk.number} ${sequenceOf(disk)}`;
