@@ -46,6 +46,7 @@ sub note_logins {
   return @scopes;
 }
 my %logged;
+sub field_of { return $_[0] eq '--system' ? $_[1] : "USER_$_[1]" }
 # The last line of the journal's answer that has this form.
 sub last_logged {
   my ($manager, $field, $form, @matches) = @_;
@@ -66,21 +67,22 @@ sub unit_of_run {
   my ($run) = @_;
   my ($key) = $unit_of_run{$run} || grep { $of_systemd{$_}[1] eq $run } keys %of_systemd;
   for my $manager ($key || $run !~ /^[0-9a-f]{32}$/ ? () : managers_of(keys %of_systemd, keys %followers)) {
-    my $whose = $manager eq '--system' ? '' : 'USER_';
-    my $unit = last_logged($manager, $whose . 'UNIT', '\S+\.service', $whose . "INVOCATION_ID=$run");
+    my ($field, $match) = map { field_of($manager, $_) } 'UNIT', "INVOCATION_ID=$run";
+    my $unit = last_logged($manager, $field, '\S+\.service', $match);
     return "$manager $unit" if $unit;
   }
   return $key;
 }
 my %is_behind;
 sub is_jobs_task {
-  my ($key) = @_;
+  my ($key, $run) = @_;
   my ($manager, $unit) = split(' ', $key);
   return 1 if $of_systemd{$key} && $of_systemd{$key}[0];
   my ($state) = states_of($manager, $unit) or return $of_systemd{$key} || $was_awaited{$key};
   return !!$of_systemd{$key} if $state->{LoadState} eq 'not-found';
-  # Of a server, only the preparation is the job's work.
-  return 0 if $state->{Type} ne 'oneshot' && ($state->{ActiveState} ne 'failed' || $state->{ExecMainPID});
+  # Of a server, only a preparation is the job's work, so a run that has come up is not.
+  return 0 if $state->{Type} ne 'oneshot' && (!$state->{ExecStartPre} && !$state->{ExecCondition}
+    || last_logged($manager, 'JOB_RESULT', 'done', 'JOB_TYPE=start', field_of($manager, "INVOCATION_ID=$run")));
   return 1 if $of_systemd{$key} || $followers{$key};
   my @called = sort map { /^$manager (.*)(?<!\.scope)$/ } keys %of_systemd or return 0;
   return $is_behind{"$key @called"} //=
@@ -102,7 +104,7 @@ sub logins_left {
     my $counts = $was_awaited{"--system $_"} || grep({ $_->[1] eq $run } values %of_systemd)
       || !$is_triggered{$run} && has_begun_since($since, '--system', $_);
     my $key = $run && $run ne '-' && $counts && !$is_present{$run} && unit_of_run($run);
-    $key =~ /\.service$/ && ($is_jobs{$key} //= is_jobs_task($key));
+    $key =~ /\.service$/ && ($is_jobs{$run} //= is_jobs_task($key, $run));
   } @scopes or return;
   my @states = states_of('--system', @scopes) or return map { ("--system $_" => undef) } @scopes;
   return map { ("--system $_->{Id}" => $_) } grep { !is_over($_) } @states;

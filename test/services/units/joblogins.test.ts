@@ -77,6 +77,12 @@ const ENDED: Record<string, Scene> = {
     before: "systemctl start --no-block dump; sleep 4",
     end: `sleep 3; ${STOP}`,
   },
+  "a server's preparation that has failed before a good one": {
+    script: `[ -e /run/go ] || { ${LOGIN} & ${GOES_ON}; exit 1; }`,
+    lines: "Type=simple\nExecStartPre=sh /run/dump.sh\nExecStart=sleep 99",
+    job: "systemctl start dump || systemctl start dump",
+    end: GO,
+  },
   "a follower": { script: LOGIN, job: "systemctl start prepare", end: STOP },
 };
 for (const [what, scene] of Object.entries(ENDED))
@@ -94,6 +100,12 @@ const SPARED: Record<string, Scene> = {
   "the login of a unit that remains": {
     script: `${LOGIN} & ${GOES_ON}`,
     lines: "RemainAfterExit=yes",
+    end: GO,
+  },
+  "the login of a server that has come up and ended": {
+    script: `${LOGIN} & ${GOES_ON}`,
+    lines: "Type=simple\nExecStartPre=sleep 1\nExecStart=sh /run/dump.sh",
+    job: `systemctl start dump; ${GOES_ON}; sleep 1`,
     end: GO,
   },
   "a stranger's login": {
