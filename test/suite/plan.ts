@@ -131,7 +131,7 @@ export const IN_TURN = [
     "services/units",
     `skippedfollowers delegation orderedunits scriptorders missedcalls enabling tasks aftermath jobs userunits
     skippedunits buscalls jobfollowers unrecorded containers unitorders launchers engineusers leftcalls latercalls
-    ownservers`,
+    ownservers joblogins`,
   ),
   ...filesIn(
     "e2e",
