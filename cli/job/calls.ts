@@ -11,7 +11,7 @@ const NEWEST_PIDS = 40;
 export const PERL_CALLS = String.raw`
 my ($openings, $alert_until);
 sub watch_for_calls {
-  my ($IN_CLOEXEC, $IN_OPEN) = (0x80000, 0x20);
+  my ($IN_CLOEXEC, $IN_OPEN, $IN_MOVED_TO) = (0x80000, 0x20, 0x80);
   my @programs = (-d '/run/systemd/system' ? qw(systemctl systemd-run) : (), $> ? () : 'mount');
   return if !@programs || has_own_filter();
   my $descriptor = syscall(${SYSTEM_CALLS.inotify}, $IN_CLOEXEC);
@@ -19,6 +19,8 @@ sub watch_for_calls {
   for my $path (map { ("/usr/bin/$_", "/bin/$_") } @programs) {
     syscall(${SYSTEM_CALLS.addWatch}, $descriptor, $path, $IN_OPEN);
   }
+  # The opener of a login may be as brief.
+  syscall(${SYSTEM_CALLS.addWatch}, $descriptor, my $sessions = '/run/systemd/sessions', $IN_MOVED_TO) if !$>;
 }
 sub is_alert { return now() < $alert_until }
 # As is_readable, but a client's start ends the wait too.

@@ -325,6 +325,7 @@ my ($young_until, $is_running, $has_exited, $look_at) = now() + 100;
 while (($is_running = reap() || find_orphans() || start_stand_in($orders)) && !$is_ordered && now() < kill_at()) {
   my $is_young = now() < $young_until && !has_units();
   look_at_newest() if is_alert();
+  note_logins(monotonic_micros()) if is_alert() && has_units();
   if ($is_young || now() >= $look_at) {
     my $began = now();
     notice_crowd();

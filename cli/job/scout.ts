@@ -37,6 +37,8 @@ sub tell_tasks {
     %found = (%found, units_at_work());
     my @lines = map { $found{$_}{is_server} ? "$_ " . command_of($found{$_}) : $_ } grep { $found{$_} } keys %found;
     syswrite($to_guard, join("\t", $key, @lines) . "\n") if @lines;
+    syswrite($to_guard, '=' . command_of($_) . "\t$_->{InvocationID}\n")
+      for grep { $_ && command_of($_) } values %found;
     tell_followers($to_guard, $key, $entries{$key}, scalar(%found));
     syswrite($to_guard, "$key\n")
       if !%found && !$has_timed_out && ask_systemd((split(' ', $key))[0], 'show', '-pVersion') =~ /^Version=/;
@@ -52,6 +54,7 @@ sub hear_scout {
   }
   while ($unread =~ s/^(.*)\n//) {
     my ($key, @tasks) = split(/\t/, $1);
+    if ($key =~ s/^=//) { $run_of_command{$key} = $tasks[0]; next }
     if ($key =~ s/^>//) { $is_traced{$key} = 1; next }
     # Nothing is left that could start a follower.
     if ($key eq '-') {

@@ -114,7 +114,7 @@ test("X10: two subvolumes report one last mount, from after their starts", { ski
   assert.ok(Number(ofOne.mounts) > Number(early.mounts));
 });
 
-test("X10: a half of a Btrfs mirror that lags is no copy", { skip: noBtrfs }, async () => {
+test("X10: a half of a Btrfs mirror that lags is no copy if it has an id", { skip: noBtrfs }, async (t) => {
   await sh("truncate -s 300M half1.img half2.img; mkfs.btrfs -qK -d raid1 -m raid1 half1.img half2.img");
   await sh("cp half1.img lagging.img");
   const devices = [await attach("half1.img"), await attach("half2.img")];
@@ -124,6 +124,8 @@ test("X10: a half of a Btrfs mirror that lags is no copy", { skip: noBtrfs }, as
   const known = await identityIn(member);
   await sh(`dd if=lagging.img of=${devices[0]} bs=1M count=1 conv=fsync status=none`);
   const look = () => runner.survey(member, { sought: [known], isKnown: true });
+  assert.equal((await look()).isOldCopy, true);
+  await withId(t, devices[0]!, "60a1");
   assert.equal((await look()).isOldCopy, undefined);
   await sh(`dd if=/dev/zero of=${devices[1]} bs=1M count=1 conv=fsync status=none`);
   const { isOldCopy, isSetBack } = await look();

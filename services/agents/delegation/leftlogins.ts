@@ -5,8 +5,10 @@
 
 /** A part of `PERL_ENDING`. */
 export const PERL_LEFT_LOGINS = String.raw`
-# By scope, the run and the command that have opened it. By run, its unit as "MANAGER UNIT".
-my (%run_behind, %opener_of, %unit_of_run, %is_triggered);
+# By scope: the run that has opened it, or "-"; and the pids of that run's command and of the opener, with its run's id.
+my (%run_behind, %opener_of);
+# By run, its unit as "MANAGER UNIT". By the pid of a task's command, its run.
+my (%unit_of_run, %is_triggered, %run_of_command);
 sub present_runs {
   my %units;
   for my $manager (managers_of('--system', keys %of_systemd, keys %followers)) {
@@ -16,32 +18,38 @@ sub present_runs {
   @unit_of_run{keys %units} = values %units;
   return %units;
 }
-# sudo and env -i drop that variable, and systemd-run --scope gives it the scope's own.
-sub run_above {
+# sudo and env -i drop the variables, and systemd-run --scope gives one of them the scope's own.
+sub note_opener {
   my ($scope, $pid) = @_;
+  my $opener = $opener_of{$scope};
   for (; $pid > 1; ($pid) = parent_and_birth($pid)) {
-    my $run = variable_of($pid, 'INVOCATION_ID');
-    next if !$run || $run eq run_of('--system', $scope);
+    my ($run) = variable_of($pid, 'INVOCATION_ID') =~ /^([0-9a-f]{32})\z/;
+    my ($command) = variable_of($pid, 'SYSTEMD_EXEC_PID') =~ /^(\d+)\z/a;
+    $opener->{command} ||= $command;
+    $opener->{run} ||= $run;
+    next if $unit_of_run{$run} !~ /\.service$/;
     $is_triggered{$run} = 1 if variable_of($pid, 'TRIGGER_UNIT');
-    return $run;
+    return $run_behind{$scope} = $run;
   }
-  return;
+  return 0;
 }
 # Returns the scopes. The guard looks often, because their openers may end at any time. It searches the processes only
 # for those that have begun since then, or that a task has had.
 sub note_logins {
-  my ($since) = @_;
+  my ($since, $has_runs) = @_;
   opendir(my $folder, '/run/systemd/units') or return;
-  my @scopes = map { /^invocation:((?:session-|run-|snap\.).*\.scope)$/ } readdir($folder);
+  my @scopes = map { /^invocation:(.*\.scope)$/ } readdir($folder);
   for my $scope (grep { !$run_behind{$_} } @scopes) {
     my %session = $scope =~ /^session-(\w+)/ ? get("/run/systemd/sessions/$1") =~ /^(\w+)=(.*)/mg : ();
-    if ($session{REMOTE}) { $run_behind{$scope} = '-'; next }
     my $is_open = get("/proc/$session{LEADER}/cgroup") =~ m{/\Q$scope\E$}m;
-    next if !$is_open && !$was_awaited{"--system $scope"} && !has_begun_since($since, '--system', $scope);
+    my $is_new = $was_awaited{"--system $scope"} || has_begun_since($since, '--system', $scope);
+    next if !$is_new && (!$is_open || $opener_of{$scope});
     my @inside = $is_open ? $session{LEADER} : processes_in([".*/\Q$scope\E"]);
-    ($opener_of{$scope}) = $session{LEADER} || map { variable_of($_, 'SYSTEMD_EXEC_PID') // () } @inside;
-    ($run_behind{$scope}) = map { run_above($scope, $_) } @inside;
-    present_runs() if $run_behind{$scope};
+    my $is_made = grep({ get("/proc/$_/comm") eq "systemd-run\n" } @inside) || sessions_of(@inside);
+    if ($session{REMOTE} || @inside && !$is_made) { $run_behind{$scope} = '-'; next }
+    $has_runs ||= present_runs();
+    $opener_of{$scope}{pid} ||= $session{LEADER};
+    note_opener($scope, $_) and last for @inside;
   }
   return @scopes;
 }
@@ -53,15 +61,25 @@ sub last_logged {
   my @question = (qw(--boot --all -n20 -ocat), "--output-fields=$field", @matches);
   return $logged{"$manager @question"} ||= (ask_by('journalctl', $manager, @question) =~ /^($form)$/mg)[-1];
 }
+sub run_of_pid {
+  my ($from, $pid) = @_;
+  my @matches = ('--reverse', "--since=\@$from", "_PID=$pid");
+  return $pid && last_logged('--system', '_SYSTEMD_INVOCATION_ID', '[0-9a-f]{32}', @matches);
+}
 # For an opener that was not seen in time: systemd knows the command of a failed unit, and su logs its login.
 sub trace_openers {
   my ($since, @scopes) = @_;
   my $listing = ask_systemd('--system', qw(list-units --state=failed,auto-restart --type=service --plain --full));
   my @failed = $listing =~ /^\W*(\S+\.service) /mg;
-  my %run_of = map { $_->{ExecMainPID} => $_->{InvocationID} } @failed ? states_of('--system', @failed) : ();
+  $run_of_command{$_->{ExecMainPID}} ||= $_->{InvocationID}
+    for grep { $_->{ExecMainPID} } @failed ? states_of('--system', @failed) : ();
   my $from = int(time() - (monotonic_micros() - $since) / 1e6 - 2);
-  $run_behind{$_} = $run_of{$opener_of{$_}} || last_logged('--system', '_SYSTEMD_INVOCATION_ID', '[0-9a-f]{32}',
-    '--reverse', "--since=\@$from", "_PID=$opener_of{$_}") for @scopes;
+  for my $scope (@scopes) {
+    my ($run, $command, $pid) = @{$opener_of{$scope}}{qw(run command pid)};
+    my $of_service = sub { unit_of_run($_[0]) =~ /\.service$/ && $_[0] };
+    $run_behind{$scope} = $run_of_command{$command} || $run_of_command{$pid} || $of_service->($run)
+      || $of_service->(run_of_pid($from, $pid)) || $of_service->(run_of_pid($from, $command));
+  }
 }
 sub unit_of_run {
   my ($run) = @_;
@@ -74,21 +92,36 @@ sub unit_of_run {
   return $key;
 }
 my %is_behind;
-sub is_jobs_task {
-  my ($key, $run) = @_;
-  my ($manager, $unit) = split(' ', $key);
-  return 1 if $of_systemd{$key} && $of_systemd{$key}[0];
-  my ($state) = states_of($manager, $unit) or return $of_systemd{$key} || $was_awaited{$key};
-  return !!$of_systemd{$key} if $state->{LoadState} eq 'not-found';
-  # Of a server, only a preparation is the job's work, so a run that has come up is not.
-  return 0 if $state->{Type} ne 'oneshot' && (!$state->{ExecStartPre} && !$state->{ExecCondition}
-    || last_logged($manager, 'JOB_RESULT', 'done', 'JOB_TYPE=start', field_of($manager, "INVOCATION_ID=$run")));
+sub is_called {
+  my ($manager, $state) = @_;
+  my $key = "$manager $state->{Id}";
   return 1 if $of_systemd{$key} || $followers{$key};
   my @called = sort map { /^$manager (.*)(?<!\.scope)$/ } keys %of_systemd or return 0;
   return $is_behind{"$key @called"} //=
     !is_machines($manager, $state, 0) && grep { needed_by($manager, $_, $state) } @called;
 }
-# The states of those that an ended run of the job's task has opened, as units_at_work gives them.
+sub has_failed {
+  my ($manager, $unit, $command) = @_;
+  my $text = ask_systemd($manager, 'show', '-pExecCondition,ExecStartPre,ExecStart,ExecReload', '--', $unit);
+  return scalar($text =~ /; pid=$command ; code=(?:killed|dumped|exited ; status=[1-9])/);
+}
+# A unit that has come up is meant to stay, with its daemons. Of that, only a command that has failed counts.
+sub is_jobs_work {
+  my ($key, $run, $is_present, $command) = @_;
+  my ($manager, $unit) = split(' ', $key);
+  return 0 if $is_present && (!$command || -e "/proc/$command");
+  return 1 if !$is_present && $of_systemd{$key} && $of_systemd{$key}[0];
+  my ($state) = states_of($manager, $unit) or return !$is_present && ($of_systemd{$key} || $was_awaited{$key});
+  return !!$of_systemd{$key} if $state->{LoadState} eq 'not-found' && !$is_present;
+  my $is_task = $state->{Type} eq 'oneshot' || ($state->{ExecStartPre} || $state->{ExecCondition})
+    && !last_logged($manager, 'JOB_RESULT', 'done', 'JOB_TYPE=start', field_of($manager, "INVOCATION_ID=$run"));
+  my $is_main = $command == $state->{ExecMainPID} && $state->{Type} ne 'oneshot';
+  return ($is_task && !$is_present || $command && !$is_main && has_failed($manager, $unit, $command))
+    && is_called($manager, $state);
+}
+# Its name server serves all containers.
+sub is_podmans { return grep { get("/proc/$_/comm") eq "aardvark-dns\n" } processes_in([".*/\Q$_[0]\E"]) }
+# The states of those that the job's work has left, as units_at_work gives them.
 sub logins_left {
   my @times = (map({ $called_since{$_} // $of_systemd{$_}[2] } keys %of_systemd), map { $_->[0] } values %followers);
   my ($since) = sort { $a <=> $b } grep { $_ } @times;
@@ -97,14 +130,12 @@ sub logins_left {
     grep { $was_awaited{"--system $_"} || has_begun_since($since, '--system', $_) } @scopes;
   trace_openers($since, @unknown) if @unknown;
   my %is_present = present_runs();
-  my %is_jobs;
   @scopes = grep {
-    my $run = $run_behind{$_};
+    my ($run, $is_new) = ($run_behind{$_}, has_begun_since($since, '--system', $_));
     # A start joins a run that is under way. Any other that is older, or a timer's, is the machine's.
-    my $counts = $was_awaited{"--system $_"} || grep({ $_->[1] eq $run } values %of_systemd)
-      || !$is_triggered{$run} && has_begun_since($since, '--system', $_);
-    my $key = $run && $run ne '-' && $counts && !$is_present{$run} && unit_of_run($run);
-    $key =~ /\.service$/ && ($is_jobs{$run} //= is_jobs_task($key, $run));
+    my $is_joined = !$is_present{$run} && ($was_awaited{"--system $_"} || grep { $_->[1] eq $run } values %of_systemd);
+    my $key = $run && $run ne '-' && ($is_joined || $is_new && !$is_triggered{$run}) && unit_of_run($run);
+    $key && is_jobs_work($key, $run, $is_present{$run}, $opener_of{$_}{command}) && !is_podmans($_);
   } @scopes or return;
   my @states = states_of('--system', @scopes) or return map { ("--system $_" => undef) } @scopes;
   return map { ("--system $_->{Id}" => $_) } grep { !is_over($_) } @states;

@@ -206,8 +206,14 @@ sub retries_behind {
 ${PERL_FOLLOWERS}
 ${PERL_REMAINS}
 ${PERL_LEFT_LOGINS}
-# Any other scope may be a container that the task has only entered.
-sub sessions_of { return map { get("/proc/$_/cgroup") =~ m{^0::(.*/(?:session-|run-|snap\.)[^/\n]+\.scope)}m } @_ }
+# Only systemd-run gives a process the id of its scope. Any other may be a container that the task has only entered.
+sub sessions_of {
+  return map {
+    my ($path, $scope) = get("/proc/$_/cgroup") =~ m{^0::(.*/([^/\n]+\.scope))}m;
+    $scope && ($scope =~ /^(session-|run-|snap\.)/ || variable_of($_, 'INVOCATION_ID') eq run_of('--system', $scope))
+      ? $path : ();
+  } @_;
+}
 # With those that su, sudo or PAMName= has taken to a login session, which may be the main process. Of a server, only
 # the command that is under way counts, because KillMode=process may have kept others from an earlier run.
 sub processes_of_units {

@@ -73,23 +73,26 @@ async function isMirrored(path: string, run: RunProgram): Promise<boolean> {
   return chunks.length > 0 && chunks.every((each) => /RAID[156]/.test(each));
 }
 
-/** A Btrfs is as old as its oldest device. One device of a mirror may lag, because the others have all of it. */
+/**
+ * A Btrfs is as old as its oldest device. One device of a mirror may have been away, if an id tells it from a copy.
+ * Linux reads files without checksums from any.
+ */
 async function withMountOfAll(
   found: DiskIdentity,
   named: Disk,
   count: number,
   run: RunProgram,
 ): Promise<DiskIdentity> {
-  const devices = [{ path: named.path, generation: Number(found.mounts) }];
+  const devices = [{ ...named, generation: Number(found.mounts) }];
   for (const disk of (await devicesBeside(named.number, found.fileSystem)).found) {
     const other = await identityOf({ disk, image: null }, run, { isMounted: true });
-    if (other?.fileSystem === found.fileSystem)
-      devices.push({ path: disk.path, generation: Number(other.mounts) });
+    if (other?.fileSystem === found.fileSystem) devices.push({ ...disk, generation: Number(other.mounts) });
   }
   // Any beyond its count are copies beside their originals, which `ambiguityOf` names.
   const newestFirst = devices.toSorted((a, b) => b.generation - a.generation).slice(0, count);
   const [newest, oldest] = [newestFirst[0]!, newestFirst.at(-1)!];
-  const mayLag = oldest.generation < newest.generation && (await isMirrored(newest.path, run));
+  const hasId = isWorldwide(mediumOf(extentOf(oldest.number)));
+  const mayLag = oldest.generation < newest.generation && hasId && (await isMirrored(newest.path, run));
   return { ...found, mounts: `${(mayLag ? newestFirst.at(-2)! : oldest).generation}` };
 }
 

@@ -7,6 +7,7 @@ import { hasLogind } from "./members.ts";
 
 const LOGIN = `su - -c '${WORK} | cat'`;
 const GOES_ON = "until [ -e /run/go ]; do sleep 0.1; done";
+const RELOADS = "Type=simple\nExecStart=sleep 99\nExecReload=sh /run/dump.sh";
 const [STOP, GO] = ["systemctl stop dump", ": >/run/go"];
 
 interface Scene {
@@ -83,6 +84,26 @@ const ENDED: Record<string, Scene> = {
     job: "systemctl start dump || systemctl start dump",
     end: GO,
   },
+  "a scope with a name": { script: `systemd-run --scope -u nightly sh -c '${WORK} | cat'`, end: STOP },
+  "such a scope as the task's command": {
+    lines: `ExecStart=systemd-run -q --scope -u nightly sh -c '${WORK} | cat'`,
+    job: "systemctl start dump; systemctl reset-failed",
+    end: STOP,
+  },
+  "su in a scope": { lines: `ExecStart=systemd-run -q --scope ${LOGIN}`, end: STOP },
+  "a brief login": { script: `sleep 1; runuser -l -c '${WORK} &'; ${GOES_ON}`, end: GO },
+  "a preparation whose failure is ignored": {
+    script: `${LOGIN} & ${GOES_ON}; exit 1`,
+    lines: "Type=simple\nExecStartPre=-sh /run/dump.sh\nExecStart=sleep 99",
+    end: GO,
+  },
+  "a reload that has failed": {
+    script: `${LOGIN} & ${GOES_ON}; exit 1`,
+    lines: RELOADS,
+    before: "systemctl start dump",
+    job: "systemctl reload dump",
+    end: GO,
+  },
   "a follower": { script: LOGIN, job: "systemctl start prepare", end: STOP },
 };
 for (const [what, scene] of Object.entries(ENDED))
@@ -106,6 +127,17 @@ const SPARED: Record<string, Scene> = {
     script: `${LOGIN} & ${GOES_ON}`,
     lines: "Type=simple\nExecStartPre=sleep 1\nExecStart=sh /run/dump.sh",
     job: `systemctl start dump; ${GOES_ON}; sleep 1`,
+    end: GO,
+  },
+  "the login of a reload that has succeeded": {
+    script: `${LOGIN} & ${GOES_ON}`,
+    lines: RELOADS,
+    before: "systemctl start dump",
+    job: "systemctl reload dump",
+    end: GO,
+  },
+  "Podman's name server": {
+    script: `cp /bin/dash /run/aardvark-dns; systemd-run --scope /run/aardvark-dns -c '${WORK}; true' & ${GOES_ON}`,
     end: GO,
   },
   "a stranger's login": {
