@@ -47,17 +47,12 @@ export const describeOtherDisk = (member: string, name: string, found: DiskIdent
       : `${name} has another device here, perhaps a snapshot; attach the original. If you have replaced it, `) +
   `run on that machine: leasehold forget ${member} (it is ${describeDisk(found)}, and was ${describeDisk(known)})`;
 
-function partThatMayLag(found: DiskIdentity, known: DiskIdentity): string {
-  if (hasOldJournal(found, known)) return ", or its external journal,";
-  return found.fileSystem.startsWith("btrfs ") ? ", or another device of its Btrfs," : "";
-}
-
 export const describeOldCopy = (
   member: string,
   name: string,
   found: DiskIdentity,
   known: DiskIdentity,
 ): string =>
-  `${name}${partThatMayLag(found, known)} is a copy here, ` +
+  `${name}${hasOldJournal(found, known) ? ", or its external journal," : ""} is a copy here, ` +
   "from before the group's last mount; attach the shared disk itself. " +
   `If you have restored or repaired it, run on that machine: leasehold forget ${member}`;

@@ -12,11 +12,11 @@ export const PERL_CALLS = String.raw`
 my ($openings, $alert_until);
 sub watch_for_calls {
   my ($IN_CLOEXEC, $IN_OPEN, $IN_MOVED_TO) = (0x80000, 0x20, 0x80);
-  my @programs = (-d '/run/systemd/system' ? qw(systemctl systemd-run) : (), $> ? () : 'mount');
+  my @programs = (-d '/run/systemd/system' ? qw(systemctl systemd-run) : (), $> ? () : qw(mount su runuser));
   return if !@programs || has_own_filter();
   my $descriptor = syscall(${SYSTEM_CALLS.inotify}, $IN_CLOEXEC);
   $descriptor >= 0 && open($openings, '<&=', $descriptor) or return undef $openings;
-  for my $path (map { ("/usr/bin/$_", "/bin/$_") } @programs) {
+  for my $path (map { ("/usr/bin/$_", "/bin/$_", "/sbin/$_") } @programs) {
     syscall(${SYSTEM_CALLS.addWatch}, $descriptor, $path, $IN_OPEN);
   }
   # The opener of a login may be as brief.
@@ -55,7 +55,9 @@ sub is_of_task {
 sub look_at_newest {
   my ($last) = get('/proc/loadavg') =~ /(\d+)$/;
   for my $pid ($last - ${NEWEST_PIDS} .. $last) {
-    my ($program) = get("/proc/$pid/comm") =~ /^(systemctl|systemd-run|run0|mount)$/ or next;
+    my ($program) = get("/proc/$pid/comm") =~ /^(systemctl|systemd-run|run0|mount|su|runuser)$/ or next;
+    note_client($pid) if $program =~ /^(systemd-run|su|runuser)$/ && has_units() && !$run_of_command{$pid};
+    next if $program =~ /^(su|runuser)$/;
     if ($program eq 'mount') { look_at_mount($pid) if !$> && is_descendant($pid) }
     elsif (is_descendant($pid) || is_of_task($pid)) { look_at_caller($pid, $program) }
   }

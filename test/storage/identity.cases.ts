@@ -114,7 +114,7 @@ test("X10: two subvolumes report one last mount, from after their starts", { ski
   assert.ok(Number(ofOne.mounts) > Number(early.mounts));
 });
 
-test("X10: a half of a Btrfs mirror that lags is no copy if it has an id", { skip: noBtrfs }, async (t) => {
+test("X10: a half of a Btrfs mirror that lags is named", { skip: noBtrfs }, async () => {
   await sh("truncate -s 300M half1.img half2.img; mkfs.btrfs -qK -d raid1 -m raid1 half1.img half2.img");
   await sh("cp half1.img lagging.img");
   const devices = [await attach("half1.img"), await attach("half2.img")];
@@ -124,15 +124,13 @@ test("X10: a half of a Btrfs mirror that lags is no copy if it has an id", { ski
   const known = await identityIn(member);
   await sh(`dd if=lagging.img of=${devices[0]} bs=1M count=1 conv=fsync status=none`);
   const look = () => runner.survey(member, { sought: [known], isKnown: true });
-  assert.equal((await look()).isOldCopy, true);
-  await withId(t, devices[0]!, "60a1");
-  assert.equal((await look()).isOldCopy, undefined);
+  assert.match((await look()).ambiguity ?? "", new RegExp(`^${devices[0]} lacks the last mount`));
   await sh(`dd if=/dev/zero of=${devices[1]} bs=1M count=1 conv=fsync status=none`);
   const { isOldCopy, isSetBack } = await look();
   assert.deepEqual([isOldCopy, isSetBack], [true, undefined], "once the newer half is lost");
 });
 
-test("X10: any other device of a Btrfs that lags is one", { skip: noBtrfs }, async () => {
+test("X10: so is any other device of a Btrfs that lags", { skip: noBtrfs }, async () => {
   await sh("truncate -s 300M span1.img span2.img; mkfs.btrfs -qK -d single span1.img span2.img");
   await sh("cp span2.img span2.copy");
   const devices = [await attach("span1.img"), await attach("span2.img")];
@@ -141,12 +139,14 @@ test("X10: any other device of a Btrfs that lags is one", { skip: noBtrfs }, asy
   const known = await identityIn(member);
   await stop(member);
   const look = () => runner.survey(member, { sought: [known], isKnown: true });
-  assert.equal((await look()).isOldCopy, undefined);
+  assert.equal((await look()).ambiguity, undefined);
   await sh("mount -t tmpfs hidden /sys/fs");
   const { ambiguity } = await look().finally(() => sh("umount /sys/fs"));
   assert.match(ambiguity ?? "", /bind that into this container/);
   await sh(`dd if=span2.copy of=${devices[1]} bs=1M count=1 conv=fsync status=none`);
-  assert.equal((await look()).isOldCopy, true);
+  assert.match((await look()).ambiguity ?? "", new RegExp(`^${devices[1]} lacks the last mount`));
+  await assert.rejects(start({ ...member, clearedDisk: known }), /lacks the last mount/);
+  await stop(member);
 });
 
 for (const [type, skip] of [

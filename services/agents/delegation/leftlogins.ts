@@ -29,9 +29,17 @@ sub note_opener {
     $opener->{run} ||= $run;
     next if $unit_of_run{$run} !~ /\.service$/;
     $is_triggered{$run} = 1 if variable_of($pid, 'TRIGGER_UNIT');
-    return $run_behind{$scope} = $run;
+    return $run;
   }
   return 0;
+}
+# A program that is about to open one. What it leaves has its pid as the leader's, or that of its command.
+sub note_client {
+  my ($pid) = @_;
+  local $opener_of{''} = {};
+  present_runs();
+  my $run = note_opener('', $pid) or return;
+  $run_of_command{$_} = $run for $pid, $opener_of{''}{command} || ();
 }
 # Returns the scopes. The guard looks often, because their openers may end at any time. It searches the processes only
 # for those that have begun since then, or that a task has had.
@@ -49,7 +57,7 @@ sub note_logins {
     if ($session{REMOTE} || @inside && !$is_made) { $run_behind{$scope} = '-'; next }
     $has_runs ||= present_runs();
     $opener_of{$scope}{pid} ||= $session{LEADER};
-    note_opener($scope, $_) and last for @inside;
+    $run_behind{$scope} ||= note_opener($scope, $_) for @inside;
   }
   return @scopes;
 }
@@ -103,7 +111,8 @@ sub is_called {
 sub has_failed {
   my ($manager, $unit, $command) = @_;
   my $text = ask_systemd($manager, 'show', '-pExecCondition,ExecStartPre,ExecStart,ExecReload', '--', $unit);
-  return scalar($text =~ /; pid=$command ; code=(?:killed|dumped|exited ; status=[1-9])/);
+  # A reload that has timed out has no status.
+  return scalar($text =~ /; pid=$command ; code=(?!exited ; status=0\b)/);
 }
 # A unit that has come up is meant to stay, with its daemons. Of that, only a command that has failed counts.
 sub is_jobs_work {
@@ -114,7 +123,7 @@ sub is_jobs_work {
   my ($state) = states_of($manager, $unit) or return !$is_present && ($of_systemd{$key} || $was_awaited{$key});
   return !!$of_systemd{$key} if $state->{LoadState} eq 'not-found' && !$is_present;
   my $is_task = $state->{Type} eq 'oneshot' || ($state->{ExecStartPre} || $state->{ExecCondition})
-    && !last_logged($manager, 'JOB_RESULT', 'done', 'JOB_TYPE=start', field_of($manager, "INVOCATION_ID=$run"));
+    && last_logged($manager, 'JOB_RESULT', 'failed|timeout', field_of($manager, "INVOCATION_ID=$run"));
   my $is_main = $command == $state->{ExecMainPID} && $state->{Type} ne 'oneshot';
   return ($is_task && !$is_present || $command && !$is_main && has_failed($manager, $unit, $command))
     && is_called($manager, $state);

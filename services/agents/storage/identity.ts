@@ -67,33 +67,30 @@ async function read({ disk, image }: Source, run: RunProgram, isMounted: boolean
   };
 }
 
-async function isMirrored(path: string, run: RunProgram): Promise<boolean> {
-  const kinds = 'btrfs inspect-internal dump-tree -t chunk "$0" | grep -o "stripe_len .*" | sort -u';
-  const chunks = (await run(["sh", "-c", kinds, path])).output.match(/^stripe_len .*/gm) ?? [];
-  return chunks.length > 0 && chunks.every((each) => /RAID[156]/.test(each));
-}
-
 /**
- * A Btrfs is as old as its oldest device. One device of a mirror may have been away, if an id tells it from a copy.
- * Linux reads files without checksums from any.
+ * A Btrfs mounts by its newest device. Linux takes one that lags for sound, and even in a mirror reads files without
+ * checksums from it. `lag` names one that lacks a sought mount, with the remedy.
  */
-async function withMountOfAll(
+async function readAllDevices(
   found: DiskIdentity,
   named: Disk,
-  count: number,
+  { count, sought }: { readonly count: number; readonly sought: readonly DiskIdentity[] },
   run: RunProgram,
-): Promise<DiskIdentity> {
-  const devices = [{ ...named, generation: Number(found.mounts) }];
+): Promise<{ readonly found: DiskIdentity; readonly lag?: string }> {
+  const devices = [{ path: named.path, found }];
   for (const disk of (await devicesBeside(named.number, found.fileSystem)).found) {
     const other = await identityOf({ disk, image: null }, run, { isMounted: true });
-    if (other?.fileSystem === found.fileSystem) devices.push({ ...disk, generation: Number(other.mounts) });
+    if (other?.fileSystem === found.fileSystem) devices.push({ path: disk.path, found: other });
   }
   // Any beyond its count are copies beside their originals, which `ambiguityOf` names.
-  const newestFirst = devices.toSorted((a, b) => b.generation - a.generation).slice(0, count);
-  const [newest, oldest] = [newestFirst[0]!, newestFirst.at(-1)!];
-  const hasId = isWorldwide(mediumOf(extentOf(oldest.number)));
-  const mayLag = oldest.generation < newest.generation && hasId && (await isMirrored(newest.path, run));
-  return { ...found, mounts: `${(mayLag ? newestFirst.at(-2)! : oldest).generation}` };
+  const own = devices.toSorted((a, b) => Number(b.found.mounts) - Number(a.found.mounts)).slice(0, count);
+  const [newest, oldest] = [own[0]!, own.at(-1)!];
+  if (!sought.some((each) => lacksMount(oldest.found, each) && !lacksMount(newest.found, each)))
+    return { found: newest.found };
+  const lag =
+    `${oldest.path} lacks the last mount of its Btrfs. If it is a copy, attach the real device. ` +
+    "If it has been away from a mirror, stop the group, mount without it by -o degraded, and run btrfs replace";
+  return { found: newest.found, lag };
 }
 
 /** Without its parts. Null if there is nothing to read, as with DRBD on a secondary. */
@@ -193,10 +190,10 @@ export async function inspect(
   if (signature === null) return null;
   const { journal, deviceCount } = signature;
   if (disk === null) return { found: signature.found, ambiguity: null };
-  const found =
+  const { found, lag } =
     deviceCount > 1 && !isMounted
-      ? await withMountOfAll(signature.found, disk, deviceCount, run)
-      : signature.found;
+      ? await readAllDevices(signature.found, disk, { count: deviceCount, sought }, run)
+      : { found: signature.found };
   const options = resource.parameters.options ?? "";
   const [ofParts, ofName]: [Parts, string | null] = await Promise.all([
     isMounted && isBtrfs(found.fileSystem)
@@ -216,7 +213,10 @@ export async function inspect(
     }),
     found: { ...(log ? await withJournal(found, log, run) : found), ...(parts.length > 0 && { parts }) },
     ambiguity:
-      ofName ?? ambiguity ?? (deviceCount > 1 && hidesMounts("btrfs") ? `${name} ${HIDDEN_DEVICES}` : null),
+      ofName ??
+      ambiguity ??
+      lag ??
+      (deviceCount > 1 && hidesMounts("btrfs") ? `${name} ${HIDDEN_DEVICES}` : null),
   };
 }
 

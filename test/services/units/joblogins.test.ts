@@ -92,6 +92,12 @@ const ENDED: Record<string, Scene> = {
   },
   "su in a scope": { lines: `ExecStart=systemd-run -q --scope ${LOGIN}`, end: STOP },
   "a brief login": { script: `sleep 1; runuser -l -c '${WORK} &'; ${GOES_ON}`, end: GO },
+  "a reload that has timed out": {
+    lines: `Type=simple\nExecStart=sleep 99\nTimeoutStartSec=10\nExecReload=${LOGIN}`,
+    before: "systemctl start dump",
+    job: "systemctl reload dump",
+    end: "true",
+  },
   "a preparation whose failure is ignored": {
     script: `${LOGIN} & ${GOES_ON}; exit 1`,
     lines: "Type=simple\nExecStartPre=-sh /run/dump.sh\nExecStart=sleep 99",
@@ -125,7 +131,7 @@ const SPARED: Record<string, Scene> = {
   },
   "the login of a server that has come up and ended": {
     script: `${LOGIN} & ${GOES_ON}`,
-    lines: "Type=simple\nExecStartPre=sleep 1\nExecStart=sh /run/dump.sh",
+    lines: "Type=simple\nLogLevelMax=warning\nExecStartPre=sleep 1\nExecStart=sh /run/dump.sh",
     job: `systemctl start dump; ${GOES_ON}; sleep 1`,
     end: GO,
   },
