@@ -1,7 +1,7 @@
 /** What a member can make systemd start, beside its parts (G14). */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { unitsStartedBy } from "../../services/agents/delegation/askedunits.ts";
+import { unitsStartedBy, waitsForItsUnit } from "../../services/agents/delegation/askedunits.ts";
 import { stepsOf, withoutStart } from "../../services/agents/delegation/texts.ts";
 import { type Reached, walkFrom } from "../../services/agents/reach.ts";
 import { allPartsOf, listProperty, stateOf, steadyPartsOf } from "../../services/agents/unitstate.ts";
@@ -263,4 +263,11 @@ if [ "$1" = stop ]; then systemctl start note; fi`;
   assert.deepEqual(started("start", "stop"), ["flush", "sorry", "note"]);
   assert.deepEqual(started("master", "backup"), ["flush", "sorry", "note"]);
   assert.ok(started("start", "restart").includes("again"));
+});
+
+test("systemd-run lasts as long as its program with each option that attaches it", () => {
+  const waits = (options: string) => waitsForItsUnit(["systemd-run", ...options.split(" "), "dump"]);
+  for (const options of ["--wait", "-qP", "-T", "-vt", "--pty-late", "--same-root-dir --pipe", "--scope"])
+    assert.equal(waits(options), true, options);
+  for (const options of ["-q", "-u Test", "-pType=exec"]) assert.equal(waits(options), false, options);
 });
