@@ -1,6 +1,7 @@
 /** Which disk a device is, on loop devices. test/e2e/shareddisk.test.ts runs this in a mount namespace. */
 
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
@@ -8,7 +9,9 @@ import { test } from "node:test";
 import { lacksMount } from "../../consensus/ledger/knowndisks.ts";
 import type { DiskIdentity } from "../../consensus/ledger/types.ts";
 import { cgroupMount } from "../../services/agents/cgroup.ts";
-import { ambiguityOf } from "../../services/agents/storage/identity.ts";
+import type { RunProgram } from "../../services/agents/resources/agent.ts";
+import { knownDisk } from "../../services/agents/storage/disks.ts";
+import { ambiguityOf, inspect } from "../../services/agents/storage/identity.ts";
 import { listMounts } from "../../services/agents/storage/mounts.ts";
 import { diskOf, NamedMounts } from "../../services/agents/storage/namedmounts.ts";
 import { canReach, pathOf } from "../../services/agents/storage/signatures.ts";
@@ -507,6 +510,13 @@ test("X10: an external log is known by its id, and a start does not choose betwe
   const members = ["", `journal_path=${log}`].map((options) => memberOn("logged.data", device, options));
   for (const member of members) assert.deepEqual((await identityIn(member)).parts, ["wwid naa.7"]);
   const clearedDisk = await identityIn(members[0]!);
+  const withFaultyLog: RunProgram = async ([program = "", ...words]) => {
+    const isFaulty = words.at(-1) === log && words.join(" ").includes("0xc03b3998");
+    const { status, stdout } = spawnSync(isFaulty ? "false" : program, words, { encoding: "utf8" });
+    return { status, output: stdout, summary: "" };
+  };
+  const seen = await inspect(members[0]!, { disk: knownDisk(device), image: null }, [], withFaultyLog);
+  assert.match(seen?.ambiguity ?? "", /the journal of .* cannot be read/);
   await sh("cp log.img oldlog.img");
   await attach("oldlog.img");
   for (const member of members) {

@@ -206,16 +206,19 @@ export async function inspect(
   if (!sought.some((each) => isAnother(each, found) || lacksMount(found, each))) noteJournal(found, journal);
   const name = mountedNameOf(resource);
   const missing = !isMounted && !ambiguity && (await missingPartOf(signature, disk, ofParts, options, run));
+  const whole = log ? await withJournal(found, log, run) : found;
+  const isUnread = !whole && !isMounted && !missing;
   return {
     ...further,
     ...(missing && {
       lack: `${name} lacks ${missing} on this machine. Attach that, and repair nothing before`,
     }),
-    found: { ...(log ? await withJournal(found, log, run) : found), ...(parts.length > 0 && { parts }) },
+    found: { ...(whole ?? found), ...(parts.length > 0 && { parts }) },
     ambiguity:
       ofName ??
       ambiguity ??
       lag ??
+      (isUnread ? `the age of ${log}, the journal of ${name}, cannot be read; see dmesg` : null) ??
       (deviceCount > 1 && hidesMounts("btrfs") ? `${name} ${HIDDEN_DEVICES}` : null),
   };
 }

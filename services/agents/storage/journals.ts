@@ -16,11 +16,12 @@ my ($log, $id) = unpack(q(@1048 V @1128 N), $start);
 my ($magic, $sequence) = unpack(q(N @24 N), substr($start, $log ? 1024 << $log : 2048));
 print("$id $sequence") if $magic == 0xc03b3998'`;
 
-/** Adds the numbers of the journal at `path` to those of the last mount. */
-export async function withJournal(found: DiskIdentity, path: string, run: RunProgram): Promise<DiskIdentity> {
+/** Adds the numbers of the journal at `path` to those of the last mount. Null if it does not show them. */
+export async function withJournal(found: DiskIdentity, path: string, run: RunProgram) {
+  if (!found.mounts) return found;
   const { output } = await run(["sh", "-c", SEQUENCE, path]);
   const [numbers] = /^\d+ \d+$/m.exec(output) ?? [];
-  return found.mounts && numbers ? { ...found, mounts: `${found.mounts} ${numbers}` } : found;
+  return numbers ? { ...found, mounts: `${found.mounts} ${numbers}` } : null;
 }
 
 const LOG_SECTOR = 512;
