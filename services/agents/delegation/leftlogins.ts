@@ -81,7 +81,7 @@ sub trace_openers {
   my @failed = $listing =~ /^\W*(\S+\.service) /mg;
   $run_of_command{$_->{ExecMainPID}} ||= $_->{InvocationID}
     for grep { $_->{ExecMainPID} } @failed ? states_of('--system', @failed) : ();
-  my $from = int(time() - (monotonic_micros() - $since) / 1e6 - 2);
+  my ($from) = sort { $a <=> $b } map { int($since / 1e6 + $_ - 2) } @leads;
   for my $scope (@scopes) {
     my ($run, $command, $pid) = @{$opener_of{$scope}}{qw(run command pid)};
     my $of_service = sub { unit_of_run($_[0]) =~ /\.service$/ && $_[0] };

@@ -41,7 +41,8 @@ sub has_remains {
 sub remains_behind {
   my ($manager, $unit, $since) = @_;
   $since = $called_since{"$manager $unit"} // $since;
-  my @others = grep { $_ ne $unit } lingering_services($manager, $since) or return;
+  my $lingering = ($answers // {})->{"lingering $manager $since"} //= [lingering_services($manager, $since)];
+  my @others = grep { $_ ne $unit } @$lingering or return;
   my @tasks = grep { $_->{Type} eq 'oneshot' && has_remains($_, $since) } states_of($manager, @others) or return;
   return grep { !is_machines($manager, $_, 0) } needed_by($manager, $unit, @tasks);
 }`;

@@ -34,15 +34,22 @@ sub owner_of { return stranger_of($_[0]) || $> }
 sub managers_of { my %has = map { (split)[0] => 1 } @_; return sort keys %has }
 sub runtime_of { return $_[0] eq '--system' ? '/run/systemd' : '/run/user/' . owner_of($_[0]) . '/systemd' }
 sub run_of { return readlink(runtime_of($_[0]) . "/units/invocation:$_[1]") || '-' }
+# The calendar's lead over systemd's clock, before and after each step. Only the calendar dates the files.
+my @leads = time() - monotonic_micros() / 1e6;
 sub has_begun_since {
   my ($since, $manager, $unit) = @_;
-  my $began_at = (lstat(runtime_of($manager) . "/units/invocation:$unit"))[9];
-  return $began_at >= time() - (monotonic_micros() - $since) / 1e6 - 2;
+  my ($began_at, $now) = ((lstat(runtime_of($manager) . "/units/invocation:$unit"))[9], monotonic_micros() / 1e6);
+  push(@leads, time() - $now) if !grep { abs(time() - $now - $_) < 1.1 } @leads;
+  return scalar grep { $began_at - $_ >= $since / 1e6 - 2 && $began_at - $_ <= $now + 2 } @leads;
 }
+# A call may name hundreds of units, and most questions about them are the same. While this is set, each is asked once.
+our $answers;
 # In a list, "show" quotes a name that has an escape.
 sub ask_systemd {
-  my $text = ask_by('systemctl', $_[0], '--no-ask-password', @_[1 .. $#_]);
-  return $_[1] eq 'show' ? $text =~ s{"([^"\s]+)"}{$1 =~ s/\\(.)/$1/gr}ger : $text;
+  my ($manager, @words) = @_;
+  (my $text, $has_timed_out) = @{($answers // {})->{"@_"}
+    //= [ask_by('systemctl', $manager, '--no-ask-password', @words), $has_timed_out]};
+  return $words[0] eq 'show' ? $text =~ s{"([^"\s]+)"}{$1 =~ s/\\(.)/$1/gr}ger : $text;
 }
 # The words that run a program with that user's rights. None if a unit hides the user's socket, as by ProtectHome=, or
 # forbids the change, as by CapabilityBoundingSet= or SystemCallFilter=. The way around is slower.
@@ -263,23 +270,45 @@ sub awaited_of {
   $_->{is_server} = is_server($manager, $_) for @tasks;
   return (@tasks, $awaits_end ? $state : ());
 }
+# By key, the states of the units that it names. It is undefined for one that may run while systemd does not answer.
+sub states_by_key {
+  my %states;
+  for my $manager (managers_of(@_)) {
+    my @units = map { /^$manager (.*)/ } @_;
+    my %by_name = map { $_->{Id} => [$_] } @units > 1 ? states_of($manager, @units) : ();
+    my $is_silent = @units > 1 && $has_timed_out;
+    for my $unit (@units) {
+      # The answer does not say which units a pattern or an alias stands for.
+      my ($key, @found) = ("$manager $unit", $is_silent ? () : @{$by_name{$unit} // [states_of($manager, $unit)]});
+      my $run = $of_systemd{$key}[1];
+      my $may_run = $has_timed_out || $tasks_of{$key} || $run ne '-' && $run eq run_of($manager, $unit);
+      $states{$key} = @found || !$may_run ? \@found : undef;
+    }
+  }
+  return %states;
+}
 # Their states, by "MANAGER UNIT". It is undefined for one that runs while systemd does not answer.
 sub units_at_work {
-  my (%found, %doomed);
   $asked_at = monotonic_micros();
-  for my $key (keys %of_systemd) {
-    my (($manager, $unit), @entry) = (split(' ', $key), @{$of_systemd{$key}});
-    if ($entry[0] == ${DOOMED}) { push(@{$doomed{$manager}}, $unit); next }
-    my @states = states_of($manager, $unit);
-    my $may_run = $has_timed_out || $tasks_of{$key} || $entry[1] ne '-' && $entry[1] eq run_of($manager, $unit);
-    $found{$key} = undef if !@states && $may_run;
-    my @awaited = map { awaited_of($manager, $_, @entry) } @states;
+  my %states = states_by_key(grep { $of_systemd{$_}[0] != ${DOOMED} } keys %of_systemd);
+  my (%found, %doomed, %awaited) = map { $_ => undef } grep { !$states{$_} } keys %states;
+  push(@{$doomed{(split)[0]}}, (split)[1]) for grep { !exists $states{$_} } keys %of_systemd;
+  my $each = sub {
+    local $answers = {};
+    return map { my $key = $_; map { $_[0]->($key, (split(' ', $key))[0], $_) } @{$states{$key} || []} } keys %states;
+  };
+  my %at_work = $each->(sub {
+    my ($key, $manager, $state) = @_;
+    return map { $awaited{$key} = 1; ("$manager $_->{Id}" => $_) } awaited_of($manager, $state, @{$of_systemd{$key}});
+  });
+  my %later = $each->(sub {
+    my ($key, $manager, $unit, $kind, undef, $since) = (@_[0, 1], $_[2]{Id}, @{$of_systemd{$_[0]}});
     # The scout's news must not wait for these questions.
-    my @before = $is_scouting && @awaited || $entry[0] == ${WHILE_STARTING} ? () : @states;
-    my @later = map { (retries_behind($manager, $_->{Id}, $entry[2]), remains_behind($manager, $_->{Id}, $entry[2])) }
-      @before;
-    $found{"$manager $_->{Id}"} = $_ for @later, @awaited;
-  }
+    return if $is_scouting && $awaited{$key} || $kind == ${WHILE_STARTING};
+    return map { ("$manager $_->{Id}" => $_) }
+      retries_behind($manager, $unit, $since), remains_behind($manager, $unit, $since);
+  });
+  %found = (%found, %later, %at_work);
   for my $manager (keys %doomed) {
     my @states = states_of($manager, @{$doomed{$manager}});
     my @may_run = grep { $has_timed_out || run_of($manager, $_) ne '-' } @{$doomed{$manager}};

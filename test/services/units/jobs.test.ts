@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as wait } from "node:timers/promises";
-import { endJob, install, startJob, untilGone, WORK, works } from "./job.ts";
+import { endJob, install, startJob, WORK, works } from "./job.ts";
 import { has, machine, until } from "./machine.ts";
 import { hasLogind } from "./members.ts";
 
@@ -311,19 +311,25 @@ test("a stranger's task that the guard has paused goes on, also under runuser", 
 test("G13: the deadline holds, however much the guard has to tell a leasehold that is stopped", async (t) => {
   await machine.write("/etc/systemd/system/item@.service", "[Service]\nType=oneshot\nExecStart=true\n");
   await machine.write("/etc/systemd/system/first.service", "[Service]\nType=oneshot\nExecStart=sleep 2\n");
-  // The orderly end would ask about each unit.
-  t.after(() => machine.run(["pkill", "-KILL", "-f", "job-guard|supervising"]).then(untilGone));
+  t.after(() => endJob("CONT"));
   const items = "systemctl start first $(seq -f item@%g 200)";
   await startJob(`${WORK} & until [ -e /run/is-stopped ]; do sleep 0.1; done; ${items}; wait`);
   await machine.run(["sh", "-c", "systemctl kill --kill-whom=main -sSTOP waiter; : >/run/is-stopped"]);
   await until("the end of the work", async () => !(await works()));
 });
 
-test("G13: the tasks of a call that names many end with the job", async () => {
+test("G13: the tasks of a call that names many end with the job, and the machine's own go on", async (t) => {
   await install("part@", "oneshot");
+  await machine.write(
+    "/etc/systemd/system/other@.service",
+    "[Service]\nType=oneshot\nExecStart=sleep 4712\n",
+  );
+  t.after(() => machine.run(["systemctl", "stop", "other@*"]));
+  await machine.run(["sh", "-c", "systemctl start --no-block $(seq -f other@%g 60)"]);
   await startJob("systemctl start $(seq -f part@%g 60); true");
   await endJob("KILL");
   assert.equal(await works(), false);
+  assert.equal(await machine.run(["pgrep", "-cfx", "-rS", "sleep 4712"]), "60\n");
 });
 
 for (const [how, unit] of [
