@@ -29,6 +29,12 @@ const STOCK_MANNER = new RegExp(
 /** As ipmitool reads it. */
 const targetOf = (value: string): number => Number(value.replace(/^0(?=\d)/, "0o"));
 
+/** A BMC may take a system's path with a last slash, and in any case. */
+const plainChoice = (name: string, value: string): string | number =>
+  name === "systems_uri"
+    ? value.toLowerCase().replace(/^\/+|\/+$/g, "")
+    : (name === "target" && targetOf(value)) || value;
+
 /** `neighbours`: the entries with the same address. */
 function choosesMachine(
   [name, value]: readonly [string, string],
@@ -73,7 +79,7 @@ export function physicalKeyOf({ devices = [] }: ClusterDocument, { device, outle
   return JSON.stringify([
     address && hostOf(address),
     port,
-    choices.map(([name, value]) => [name, (name === "target" && targetOf(value)) || value]).sort(),
+    choices.map(([name, value]) => [name, plainChoice(name, value)]).sort(),
     login,
     hasOutlets && plainOutlet(outlet),
   ]);
