@@ -88,7 +88,8 @@ const ROOMS: readonly {
     name: "guarding",
     files: new RegExp(
       "^services/agents/(cgroup|perl|unguarded|" +
-        String.raw`.*/(followers|leasemarks|leftlogins|namedcontainers|remains|runneroptions|unitending))\.ts$`,
+        String.raw`.*/(followers|leasemarks|leftlogins|namedcontainers|remains|runneroptions|` +
+        String.raw`unitending|unitquestions|unitsatwork))\.ts$`,
     ),
     pure: false,
     may: [],

@@ -1,4 +1,4 @@
-import { DOOMED } from "../../services/agents/delegation/unitending.ts";
+import { DOOMED } from "../../services/agents/delegation/unitsatwork.ts";
 import { PERL_PAUSES } from "../../services/agents/perl.ts";
 
 /**

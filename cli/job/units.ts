@@ -1,6 +1,7 @@
 /** The units whose end a job awaits, as by `systemd-run --wait`. They are no descendants, so they end apart (G13). */
 import { FLAGS, HAS_VALUE, WAITS } from "../../services/agents/delegation/runneroptions.ts";
-import { DOOMED, PERL_ENDING } from "../../services/agents/delegation/unitending.ts";
+import { PERL_ENDING } from "../../services/agents/delegation/unitending.ts";
+import { DOOMED } from "../../services/agents/delegation/unitsatwork.ts";
 
 const OTHER_MACHINE = /^(--(host|machine|capsule)\b|-[HMC])/;
 /** The verbs of systemctl that wait for a start. */

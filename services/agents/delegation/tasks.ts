@@ -13,7 +13,8 @@ import { isInstanceFor, isOfBoot, listProperty } from "../unitstate.ts";
 import { unitsStartedBy } from "./askedunits.ts";
 import { isMachinesOwn, isOfSystem, unitRuns } from "./begununits.ts";
 import { endLeftBy, tagOfTask, tagTasks } from "./tasktags.ts";
-import { DOOMED, endUnits, stopUnits, WHILE_STARTING } from "./unitending.ts";
+import { endUnits, stopUnits } from "./unitending.ts";
+import { DOOMED, WHILE_STARTING } from "./unitsatwork.ts";
 import { callsOfStart, startersOf } from "./wrappedunits.ts";
 
 /** A task may be the member's last word, such as a mail about its failure. */
