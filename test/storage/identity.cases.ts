@@ -11,7 +11,7 @@ import type { DiskIdentity } from "../../consensus/ledger/types.ts";
 import { cgroupMount } from "../../services/agents/cgroup.ts";
 import type { RunProgram } from "../../services/agents/resources/agent.ts";
 import { knownDisk } from "../../services/agents/storage/disks.ts";
-import { ambiguityOf, inspect } from "../../services/agents/storage/identity.ts";
+import { ambiguityOf, identityOf, inspect } from "../../services/agents/storage/identity.ts";
 import { listMounts } from "../../services/agents/storage/mounts.ts";
 import { diskOf, NamedMounts } from "../../services/agents/storage/namedmounts.ts";
 import { canReach, pathOf } from "../../services/agents/storage/signatures.ts";
@@ -28,6 +28,11 @@ import {
   withId,
   writeTable,
 } from "./loops.ts";
+
+const run: RunProgram = async ([program = "", ...words]) => {
+  const { status, stdout } = spawnSync(program, words, { encoding: "utf8" });
+  return { status, output: stdout, summary: "" };
+};
 
 test("X10: a start mounts only the disk that its round has looked for", async () => {
   const [right, wrong] = [await newDisk("right"), await newDisk("wrong")];
@@ -127,7 +132,13 @@ test("X10: a half of a Btrfs mirror that lags is named", { skip: noBtrfs }, asyn
   const known = await identityIn(member);
   await sh(`dd if=lagging.img of=${devices[0]} bs=1M count=1 conv=fsync status=none`);
   const look = () => runner.survey(member, { sought: [known], isKnown: true });
-  assert.match((await look()).ambiguity ?? "", new RegExp(`^${devices[0]} lacks the last mount`));
+  assert.match((await look()).ambiguity ?? "", new RegExp(`^${devices[0]} lacks the last writes`));
+  const atStart = {
+    ...known,
+    mounts: (await identityOf({ disk: knownDisk(devices[0]!), image: null }, run))!.mounts!,
+  };
+  const since = await runner.survey(member, { sought: [atStart], isKnown: true });
+  assert.match(since.ambiguity ?? "", /lacks the last writes/, "also if it has the recorded mount");
   await sh(`dd if=/dev/zero of=${devices[1]} bs=1M count=1 conv=fsync status=none`);
   const { isOldCopy, isSetBack } = await look();
   assert.deepEqual([isOldCopy, isSetBack], [true, undefined], "once the newer half is lost");
@@ -147,8 +158,8 @@ test("X10: so is any other device of a Btrfs that lags", { skip: noBtrfs }, asyn
   const { ambiguity } = await look().finally(() => sh("umount /sys/fs"));
   assert.match(ambiguity ?? "", /bind that into this container/);
   await sh(`dd if=span2.copy of=${devices[1]} bs=1M count=1 conv=fsync status=none`);
-  assert.match((await look()).ambiguity ?? "", new RegExp(`^${devices[1]} lacks the last mount`));
-  await assert.rejects(start({ ...member, clearedDisk: known }), /lacks the last mount/);
+  assert.match((await look()).ambiguity ?? "", new RegExp(`^${devices[1]} lacks the last writes`));
+  await assert.rejects(start({ ...member, clearedDisk: known }), /lacks the last writes/);
   await stop(member);
 });
 
@@ -510,11 +521,8 @@ test("X10: an external log is known by its id, and a start does not choose betwe
   const members = ["", `journal_path=${log}`].map((options) => memberOn("logged.data", device, options));
   for (const member of members) assert.deepEqual((await identityIn(member)).parts, ["wwid naa.7"]);
   const clearedDisk = await identityIn(members[0]!);
-  const withFaultyLog: RunProgram = async ([program = "", ...words]) => {
-    const isFaulty = words.at(-1) === log && words.join(" ").includes("0xc03b3998");
-    const { status, stdout } = spawnSync(isFaulty ? "false" : program, words, { encoding: "utf8" });
-    return { status, output: stdout, summary: "" };
-  };
+  const withFaultyLog: RunProgram = (words) =>
+    run(words.at(-1) === log && words.join(" ").includes("0xc03b3998") ? ["false"] : words);
   const seen = await inspect(members[0]!, { disk: knownDisk(device), image: null }, [], withFaultyLog);
   assert.match(seen?.ambiguity ?? "", /the journal of .* cannot be read/);
   await sh("cp log.img oldlog.img");

@@ -1,5 +1,6 @@
 /** Reads which disk a name means on this machine, and keeps a start from any other than the group's (X10). */
 import { existsSync } from "node:fs";
+import { setTimeout as wait } from "node:timers/promises";
 import {
   type DiskIdentity,
   describeOldCopy,
@@ -67,9 +68,11 @@ async function read({ disk, image }: Source, run: RunProgram, isMounted: boolean
   };
 }
 
+const COMMIT_MS = 300;
+
 /**
  * A Btrfs mounts by its newest device. Linux takes one that lags for sound, and even in a mirror reads files without
- * checksums from it. `lag` names one that lacks a sought mount, with the remedy.
+ * checksums from it. `lag` names such a device, with the remedy.
  */
 async function readAllDevices(
   found: DiskIdentity,
@@ -77,19 +80,26 @@ async function readAllDevices(
   { count, sought }: { readonly count: number; readonly sought: readonly DiskIdentity[] },
   run: RunProgram,
 ): Promise<{ readonly found: DiskIdentity; readonly lag?: string }> {
-  const devices = [{ path: named.path, found }];
+  const devices = [{ disk: named, found }];
   for (const disk of (await devicesBeside(named.number, found.fileSystem)).found) {
     const other = await identityOf({ disk, image: null }, run, { isMounted: true });
-    if (other?.fileSystem === found.fileSystem) devices.push({ path: disk.path, found: other });
+    if (other?.fileSystem === found.fileSystem) devices.push({ disk, found: other });
   }
   // Any beyond its count are copies beside their originals, which `ambiguityOf` names.
   const own = devices.toSorted((a, b) => Number(b.found.mounts) - Number(a.found.mounts)).slice(0, count);
   const [newest, oldest] = [own[0]!, own.at(-1)!];
-  if (!sought.some((each) => lacksMount(oldest.found, each) && !lacksMount(newest.found, each)))
+  // An old copy as a whole has a message of its own.
+  if (!lacksMount(oldest.found, newest.found) || sought.some((each) => lacksMount(newest.found, each)))
     return { found: newest.found };
+  // The holder may have been writing its superblocks.
+  await wait(COMMIT_MS);
+  const again = await identityOf({ disk: oldest.disk, image: null }, run, { isMounted: true });
+  if (again && !lacksMount(again, newest.found)) return { found: newest.found };
+  const isOneCommit = Number(newest.found.mounts) - Number(oldest.found.mounts) === 1;
   const lag =
-    `${oldest.path} lacks the last mount of its Btrfs. If it is a copy, attach the real device. ` +
-    "If it has been away from a mirror, stop the group, mount without it by -o degraded, and run btrfs replace";
+    `${oldest.disk.path} lacks the last writes of its Btrfs. If it is a copy, attach the real device. ` +
+    "If it has been away from a mirror, stop the group, mount without it by -o degraded, and run btrfs replace" +
+    (isOneCommit ? ". If it has never been away, but the holder has lost power, mount it by hand once" : "");
   return { found: newest.found, lag };
 }
 
