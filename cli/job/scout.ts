@@ -37,11 +37,10 @@ sub tell_tasks {
     %found = (%found, units_at_work());
     my @lines = map { $found{$_}{is_server} ? "$_ " . command_of($found{$_}) : $_ } grep { $found{$_} } keys %found;
     syswrite($to_guard, join("\t", $key, @lines) . "\n") if @lines;
-    syswrite($to_guard, '=' . command_of($_) . "\t$_->{InvocationID}\n")
+    syswrite($to_guard, '=' . command_of($_) . "\t$_->{InvocationID}\t$_->{SubState}\n")
       for grep { $_ && command_of($_) } values %found;
     tell_followers($to_guard, $key, $entries{$key}, scalar(%found));
-    syswrite($to_guard, "$key\n")
-      if !%found && !$has_timed_out && ask_systemd((split(' ', $key))[0], 'show', '-pVersion') =~ /^Version=/;
+    syswrite($to_guard, "$key\n") if !%found && !$has_timed_out && is_answering(split(' ', $key));
   }
   my %found = (logins_left(), followers_at_work());
   tell_calls($to_guard, %found);
@@ -54,7 +53,7 @@ sub hear_scout {
   }
   while ($unread =~ s/^(.*)\n//) {
     my ($key, @tasks) = split(/\t/, $1);
-    if ($key =~ s/^=//) { $run_of_command{$key} = $tasks[0]; next }
+    if ($key =~ s/^=//) { ($run_of_command{$key}, $step_of_command{$key}) = @tasks; next }
     if ($key =~ s/^>//) { $is_traced{$key} = 1; next }
     # Nothing is left that could start a follower.
     if ($key eq '-') {
@@ -171,8 +170,8 @@ sub pause_units {
     # The first pause does not wait for this search.
     push(@cgroups, sessions_of_runs(@runs)) if $round == 2;
     my @found = grep { get("/proc/$_/comm") ne "systemd\n" } processes_in(\@cgroups, @commands);
-    # Another's pause must outlast this one.
-    @found = grep { $is_paused{$_} || (status_of($_))[0] ne 'T' } @found;
+    # A person's pause must outlast this one.
+    @found = grep { $is_paused{$_} || (status_of($_))[0] ne 'T' || is_claimed($_) } @found;
     pause(@found);
     last if !grep({ !$is_paused{$_}++ } @found) && ($round > 1 || !@runs);
   }

@@ -174,7 +174,7 @@ sub end_tasks {
     my $pid = $pids[$i];
     # systemd waits until a child of its own has run its program.
     next if $is_seen{$pid}++ || get("/proc/$pid/comm") eq "systemd\\n";
-    kill('STOP', $pid);
+    pause_one($pid);
     push(@pids, split(' ', get("/proc/$pid/task/$pid/children")));
   }
   my $ending = fork() // return;

@@ -56,7 +56,13 @@ export const SYSTEM_CALLS = {
 };
 export const CLOCK_CALL = String(SYSTEM_CALLS.clock);
 
-/** su and sudo stop themselves when they find their child stopped, so a child stops last and goes on first. */
+/** Only root may open it, so no other user can hold a lock in it. */
+export const GUARDS_LOCK = "/run/leasehold-units.lock";
+
+/**
+ * su and sudo stop themselves when they find their child stopped, so a child stops last and goes on first. Several
+ * guards may pause one process. Each claims it by a shared lock on the byte with its pid, and the last lets it go on.
+ */
 export const PERL_PAUSES = String.raw`sub parents_first {
   my %parent_of = map { $_ => (get("/proc/$_/stat") =~ /.*\) \S (\d+)/s)[0] // 0 } @_;
   my %depth;
@@ -65,15 +71,24 @@ export const PERL_PAUSES = String.raw`sub parents_first {
   }
   return sort { $depth{$a} <=> $depth{$b} } keys %depth;
 }
-sub pause { kill('STOP', parents_first(@_)) }
+my ($O_CREAT, $F_OFD_GETLK, $F_OFD_SETLK, $F_RDLCK, $F_WRLCK, $F_UNLCK, $claims) = (0x40, 36, 37, 0, 1, 2);
+sub lock_pid {
+  my ($order, $lock) = ($_[0], pack('ssx4qqx8', $_[1], 0, $_[2], 1));
+  $claims or sysopen($claims, $> ? "/run/user/$>" : '${GUARDS_LOCK}', $> ? 0 : $O_CREAT, 0600) or undef $claims;
+  return $claims && fcntl($claims, $order, $lock) ? unpack('s', $lock) : $F_UNLCK;
+}
+sub is_claimed { return lock_pid($F_OFD_GETLK, $F_WRLCK, $_[0]) != $F_UNLCK }
+sub pause_one { lock_pid($F_OFD_SETLK, $F_RDLCK, $_[0]); kill('STOP', $_[0]) }
+sub pause { pause_one($_) for parents_first(@_) }
 sub in_state { my $state = shift; return grep { get("/proc/$_/status") =~ /^State:\s+(?:$state)/m } @_ }
 sub resume {
   my @all = reverse(parents_first(@_));
-  kill('CONT', @all);
+  lock_pid($F_OFD_SETLK, $F_UNLCK, $_) for @all;
+  is_claimed($_) or kill('CONT', $_) for @all;
   # On a busy machine, a parent may have seen that stop before its own, and acts on it now.
   my @relays = grep { get("/proc/$_/comm") =~ /^(su|sudo|runuser)$/ } @all;
-  for (my $looks = 0; $looks < 300 && in_state('T|R|D', @relays); $looks++) {
+  for (my $looks = 0; $looks < 300 && grep({ !is_claimed($_) } in_state('T|R|D', @relays)); $looks++) {
     select(undef, undef, undef, 0.01);
-    kill('CONT', in_state('T', @relays));
+    is_claimed($_) or kill('CONT', $_) for in_state('T', @relays);
   }
 }`;

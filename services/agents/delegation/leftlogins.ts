@@ -5,10 +5,11 @@
 
 /** A part of `PERL_ENDING`. */
 export const PERL_LEFT_LOGINS = String.raw`
-# By scope: the run that has opened it, or "-"; and the pids of that run's command and of the opener, with its run's id.
+# By "MANAGER SCOPE": the run that has opened it, or "-"; and the pids of that run's command and of the opener,
+# with its run's id.
 my (%run_behind, %opener_of);
-# By run, its unit as "MANAGER UNIT". By the pid of a task's command, its run.
-my (%unit_of_run, %is_triggered, %run_of_command);
+# By run, its unit as "MANAGER UNIT". By the pid of a task's command, its run and the unit's SubState.
+my (%unit_of_run, %is_triggered, %run_of_command, %step_of_command, %is_client);
 sub present_runs {
   my %units;
   for my $manager (managers_of('--system', keys %of_systemd, keys %followers)) {
@@ -36,27 +37,54 @@ sub note_opener {
 # A program that is about to open one. What it leaves has its pid as the leader's, or that of its command.
 sub note_client {
   my ($pid) = @_;
+  $is_client{$pid} = (parent_and_birth($pid))[1];
   local $opener_of{''} = {};
   present_runs();
   my $run = note_opener('', $pid) or return;
   $run_of_command{$_} = $run for $pid, $opener_of{''}{command} || ();
 }
+sub processes_of_scope {
+  my ($manager, $scope) = split(' ', $_[0]);
+  my $top = $manager eq '--system' ? '' : '.*/user@' . owner_of($manager) . '\.service';
+  return processes_in(["$top.*/\Q$scope\E"]);
+}
+sub open_scopes {
+  my @users = $> ? () : map { m{/([1-9]\d*)$} } glob('/run/user/*');
+  my @scopes;
+  for my $manager ('--system', '--user', map { "--user=$_" } @users) {
+    opendir(my $folder, runtime_of($manager) . '/units') or next;
+    push(@scopes, map { "$manager $_" } map { /^invocation:(?!init\.)(\S+\.scope)$/ } readdir($folder));
+  }
+  return @scopes;
+}
+# A container's scope is delegated, and may have been only entered. systemd-run describes one by its command, and gives
+# that the scope's id, which env -i drops. Root opens no file of a user.
+sub is_of_runner {
+  my ($manager, $scope, @inside) = (split(' ', shift), @_);
+  my $run = run_of($manager, $scope);
+  my $text = !stranger_of($manager) && get(runtime_of($manager) . "/transient/$scope");
+  return sessions_of(@inside) || grep({ variable_of($_, 'INVOCATION_ID') eq $run } @inside)
+    || $text && ($text !~ /^Delegate/m || $text =~ m{^Description=(\[systemd-run\] |"?/)}m);
+}
+sub is_client {
+  my ($pid, $birth) = ($_[0], $is_client{$_[0]});
+  return get("/proc/$pid/comm") eq "systemd-run\n" || $birth && $birth == (parent_and_birth($pid))[1];
+}
 # Returns the scopes. The guard looks often, because their openers may end at any time. It searches the processes only
 # for those that have begun since then, or that a task has had.
 sub note_logins {
   my ($since, $has_runs) = @_;
-  opendir(my $folder, '/run/systemd/units') or return;
-  my @scopes = map { /^invocation:(.*\.scope)$/ } readdir($folder);
+  my @scopes = open_scopes();
   for my $scope (grep { !$run_behind{$_} } @scopes) {
-    my %session = $scope =~ /^session-(\w+)/ ? get("/run/systemd/sessions/$1") =~ /^(\w+)=(.*)/mg : ();
-    my $is_open = get("/proc/$session{LEADER}/cgroup") =~ m{/\Q$scope\E$}m;
-    my $is_new = $was_awaited{"--system $scope"} || has_begun_since($since, '--system', $scope);
+    my %session = $scope =~ /^--system session-(\w+)/ ? get("/run/systemd/sessions/$1") =~ /^(\w+)=(.*)/mg : ();
+    my $is_open = %session && get("/proc/$session{LEADER}/cgroup") =~ m{/\Q$session{SCOPE}\E$}m;
+    my $is_new = $was_awaited{$scope} || has_begun_since($since, split(' ', $scope));
     next if !$is_new && (!$is_open || $opener_of{$scope});
-    my @inside = $is_open ? $session{LEADER} : processes_in([".*/\Q$scope\E"]);
-    my $is_made = grep({ get("/proc/$_/comm") eq "systemd-run\n" } @inside) || sessions_of(@inside);
-    if ($session{REMOTE} || @inside && !$is_made) { $run_behind{$scope} = '-'; next }
+    my @inside = $is_open ? $session{LEADER} : processes_of_scope($scope);
+    my ($client) = grep { is_client($_) } @inside;
+    if ($session{REMOTE} || @inside && !$client && !is_of_runner($scope, @inside)) { $run_behind{$scope} = '-'; next }
     $has_runs ||= present_runs();
-    $opener_of{$scope}{pid} ||= $session{LEADER};
+    $opener_of{$scope}{pid} ||= $session{LEADER} || $client || $inside[0];
     $run_behind{$scope} ||= note_opener($scope, $_) for @inside;
   }
   return @scopes;
@@ -99,53 +127,89 @@ sub unit_of_run {
   }
   return $key;
 }
+# The entry of the call that has named this unit, also by an alias or a pattern.
+sub call_of {
+  my ($key) = @_;
+  my @fitting = grep {
+    /[*?[]/ && $key =~ ('^' . s{(\[[\w-]+\])|(\*)|(\?)|(\W)}{$1 // ($2 ? '.*' : $3 ? '.' : "\\$4")}ger . '$');
+  } keys %of_systemd;
+  return (grep { $_ } map { $of_systemd{$_} } $key, $called_as{$key} // (), @fitting)[0];
+}
 my %is_behind;
 sub is_called {
   my ($manager, $state) = @_;
   my $key = "$manager $state->{Id}";
-  return 1 if $of_systemd{$key} || $followers{$key};
+  return 1 if call_of($key) || $followers{$key};
   my @called = sort map { /^$manager (.*)(?<!\.scope)$/ } keys %of_systemd or return 0;
   return $is_behind{"$key @called"} //=
     !is_machines($manager, $state, 0) && grep { needed_by($manager, $_, $state) } @called;
 }
-sub has_failed {
-  my ($manager, $unit, $command) = @_;
-  my $text = ask_systemd($manager, 'show', '-pExecCondition,ExecStartPre,ExecStart,ExecReload', '--', $unit);
-  # A reload that has timed out has no status.
-  return scalar($text =~ /; pid=$command ; code=(?!exited ; status=0\b)/);
+# Whether that scope has begun during a reload of this run that has failed.
+sub is_of_failed_reload {
+  my ($manager, $run, $scope) = @_;
+  my ($began_at) = map { $_->{InactiveExitTimestampMonotonic} } states_of(split(' ', $scope)) or return 0;
+  my @question = (qw(--boot -n1000 -oexport --output-fields=JOB_RESULT), field_of($manager, "INVOCATION_ID=$run"));
+  my @entries = split(/\n\n/, ask_by('journalctl', $manager, @question, 'JOB_TYPE=reload'));
+  my ($end) = grep { $entries[$_] =~ /^__MONOTONIC_TIMESTAMP=(\d+)/m && $1 > $began_at } 0 .. $#entries;
+  # The journal may have read the reload's first entry late.
+  $end++ if defined $end && $entries[$end] !~ /^JOB_RESULT=/m && $entries[$end] =~ /^__MONOTONIC_TIMESTAMP=(\d+)/m
+    && $1 < $began_at + 100000;
+  return $end && $entries[$end] =~ /^JOB_RESULT=(?!done)/m;
 }
-# A unit that has come up is meant to stay, with its daemons. Of that, only a command that has failed counts.
+# systemd itself lets a preparation leave no process. Any other command may, unless it has failed or was cut short.
+sub may_leave_nothing {
+  my ($manager, $state, $run, $scope) = @_;
+  my $command = $opener_of{$scope}{command};
+  return 1 if $step_of_command{$command} =~ /^(condition|start-pre)$/;
+  my $steps = 'ExecCondition,ExecStartPre,ExecStart,ExecReload' . ($state->{Type} eq 'oneshot' ? ',ExecStartPost' : '');
+  my $text = ask_systemd($manager, 'show', "-p$steps,SuccessExitStatus", '--', $state->{Id});
+  # systemd forgets that at the next run and at daemon-reload.
+  my ($step, $is_ignored, $result) =
+    $text =~ /.*^(Exec\w+)=\{ .*? ignore_errors=(\w+) .*?; pid=$command ; code=([^}]*)/ms
+    or return is_of_failed_reload($manager, $run, $scope);
+  # A reload that has timed out has no status. 124 is that of timeout, and the others are a shell's for a signal.
+  my ($status) = $result =~ /^exited ; status=(\d+)/ or return 1;
+  return $step =~ /Condition|Pre/ || $status =~ /^(124|137|143)$/
+    || $status && $is_ignored eq 'no' && $text !~ /^SuccessExitStatus=.*\b$status\b/m;
+}
+# A unit that has come up is meant to stay, with the daemons that its commands may leave.
 sub is_jobs_work {
-  my ($key, $run, $is_present, $command) = @_;
-  my ($manager, $unit) = split(' ', $key);
+  my ($key, $run, $is_present, $scope) = @_;
+  my ($call, $command, $manager, $unit) = (scalar(call_of($key)), $opener_of{$scope}{command}, split(' ', $key));
   return 0 if $is_present && (!$command || -e "/proc/$command");
-  return 1 if !$is_present && $of_systemd{$key} && $of_systemd{$key}[0];
-  my ($state) = states_of($manager, $unit) or return !$is_present && ($of_systemd{$key} || $was_awaited{$key});
-  return !!$of_systemd{$key} if $state->{LoadState} eq 'not-found' && !$is_present;
+  return 1 if !$is_present && $call && $call->[0];
+  my ($state) = states_of($manager, $unit) or return !$is_present && ($call || $was_awaited{$key});
+  return !!$call if $state->{LoadState} eq 'not-found' && !$is_present;
+  my @its_start = (field_of($manager, "INVOCATION_ID=$run"), 'JOB_TYPE=start');
   my $is_task = $state->{Type} eq 'oneshot' || ($state->{ExecStartPre} || $state->{ExecCondition})
-    && last_logged($manager, 'JOB_RESULT', 'failed|timeout', field_of($manager, "INVOCATION_ID=$run"));
+    && last_logged($manager, 'JOB_RESULT', 'failed|timeout', @its_start);
   my $is_main = $command == $state->{ExecMainPID} && $state->{Type} ne 'oneshot';
-  return ($is_task && !$is_present || $command && !$is_main && has_failed($manager, $unit, $command))
+  return ($is_task && !$is_present || $command && !$is_main && may_leave_nothing($manager, $state, $run, $scope))
     && is_called($manager, $state);
 }
 # Its name server serves all containers.
-sub is_podmans { return grep { get("/proc/$_/comm") eq "aardvark-dns\n" } processes_in([".*/\Q$_[0]\E"]) }
+sub is_podmans { return grep { get("/proc/$_/comm") eq "aardvark-dns\n" } processes_of_scope($_[0]) }
 # The states of those that the job's work has left, as units_at_work gives them.
 sub logins_left {
   my @times = (map({ $called_since{$_} // $of_systemd{$_}[2] } keys %of_systemd), map { $_->[0] } values %followers);
   my ($since) = sort { $a <=> $b } grep { $_ } @times;
   my @scopes = $ENV{LEASE_MARK} && $since ? note_logins($since) : () or return;
   my @unknown = grep { !$run_behind{$_} && $opener_of{$_} }
-    grep { $was_awaited{"--system $_"} || has_begun_since($since, '--system', $_) } @scopes;
+    grep { $was_awaited{$_} || has_begun_since($since, split) } @scopes;
   trace_openers($since, @unknown) if @unknown;
   my %is_present = present_runs();
   @scopes = grep {
-    my ($run, $is_new) = ($run_behind{$_}, has_begun_since($since, '--system', $_));
+    my ($run, $is_new) = ($run_behind{$_}, has_begun_since($since, split));
     # A start joins a run that is under way. Any other that is older, or a timer's, is the machine's.
-    my $is_joined = !$is_present{$run} && ($was_awaited{"--system $_"} || grep { $_->[1] eq $run } values %of_systemd);
+    my $is_joined = !$is_present{$run} && ($was_awaited{$_} || grep { $_->[1] eq $run } values %of_systemd);
     my $key = $run && $run ne '-' && ($is_joined || $is_new && !$is_triggered{$run}) && unit_of_run($run);
-    $key && is_jobs_work($key, $run, $is_present{$run}, $opener_of{$_}{command}) && !is_podmans($_);
-  } @scopes or return;
-  my @states = states_of('--system', @scopes) or return map { ("--system $_" => undef) } @scopes;
-  return map { ("--system $_->{Id}" => $_) } grep { !is_over($_) } @states;
+    $key && is_jobs_work($key, $run, $is_present{$run}, $_) && !is_podmans($_);
+  } @scopes;
+  return map {
+    my $manager = $_;
+    my @names = map { /^$manager (.*)/ } @scopes;
+    my @states = states_of($manager, @names);
+    my %left = map { ("$manager $_->{Id}" => $_) } grep { !is_over($_) } @states;
+    @states ? %left : map { ("$manager $_" => undef) } @names;
+  } managers_of(@scopes);
 }`;

@@ -1,7 +1,7 @@
 /** Ends the units that work for a job or a member, with their login sessions. Guards do that too (G13, G14). */
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
-import { PERL_CGROUPS, SYSTEM_CALLS } from "../perl.ts";
+import { GUARDS_LOCK, PERL_CGROUPS, SYSTEM_CALLS } from "../perl.ts";
 import { variablesOfJob } from "./leasemarks.ts";
 import { PERL_QUESTIONS } from "./unitquestions.ts";
 import { PERL_AT_WORK } from "./unitsatwork.ts";
@@ -125,7 +125,7 @@ const scriptWith = (code: string): string => [PERL_CGROUPS, PERL_ENDING, TABLE, 
 export const END_UNITS = scriptWith(`
 # systemd runs no stop while questions are pending, so the guards of many members take turns. One may be frozen.
 umask(077);
-open(my $turn, '>>', '/run/leasehold-units.lock');
+open(my $turn, '>>', '${GUARDS_LOCK}');
 my ($LOCK_EX, $LOCK_UN, $is_left) = (2, 8);
 $SIG{ALRM} = sub {};
 do {

@@ -60,8 +60,9 @@ sub ask_by {
   $has_timed_out = !close($answer) && ($? == 9 || $? >> 8 == 137 || $text =~ /timed out/);
   return $text;
 }
+sub is_answering { return scalar(ask_systemd($_[0], 'show', '-pVersion') =~ /^Version=/) }
 my $PULLED_BY = 'WantedBy,RequiredBy,BoundBy,UpheldBy';
-my (%last_state, %is_cut, %was_awaited, %followers, %is_traced, %called_since);
+my (%last_state, %is_cut, %was_awaited, %followers, %is_traced, %called_since, %called_as);
 sub states_of {
   my ($manager, @units) = @_;
   my $names = '-pId,LoadState,Type,RemainAfterExit,ActiveState,SubState,InvocationID,Job,FragmentPath'

@@ -175,8 +175,11 @@ sub states_by_key {
     for my $unit (@units) {
       # The answer does not say which units a pattern or an alias stands for.
       my ($key, @found) = ("$manager $unit", $is_silent ? () : @{$by_name{$unit} // [states_of($manager, $unit)]});
+      $called_as{"$manager $_->{Id}"} = $key for grep { $_->{Id} ne $unit } @found;
       my $run = $of_systemd{$key}[1];
       my $may_run = $has_timed_out || $tasks_of{$key} || $run ne '-' && $run eq run_of($manager, $unit);
+      # A pattern matches only units that are loaded.
+      $may_run = 0 if !@found && !$has_timed_out && $unit =~ /[*?[]/ && is_answering($manager);
       $states{$key} = @found || !$may_run ? \@found : undef;
     }
   }

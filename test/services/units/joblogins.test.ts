@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { type TestContext, test } from "node:test";
 import { startJob, untilGone, WORK, works } from "./job.ts";
-import { machine } from "./machine.ts";
+import { machine, startUserManager } from "./machine.ts";
 import { hasLogind } from "./members.ts";
 
 const LOGIN = `su - -c '${WORK} | cat'`;
@@ -90,6 +90,11 @@ const ENDED: Record<string, Scene> = {
     job: "systemctl start dump; systemctl reset-failed",
     end: STOP,
   },
+  "such a scope without variables": { script: `systemd-run --scope -u nightly env -i ${WORK}`, end: STOP },
+  "such a scope with a description, as the task's command": {
+    lines: `ExecStart=systemd-run -q --scope -u nightly --description=Dump env -i sh -c '${WORK} | cat'`,
+    end: STOP,
+  },
   "su in a scope": { lines: `ExecStart=systemd-run -q --scope ${LOGIN}`, end: STOP },
   "a brief login": { script: `sleep 1; runuser -l -c '${WORK} &'; ${GOES_ON}`, end: GO },
   "a reload that has timed out": {
@@ -103,11 +108,53 @@ const ENDED: Record<string, Scene> = {
     lines: "Type=simple\nExecStartPre=-sh /run/dump.sh\nExecStart=sleep 99",
     end: GO,
   },
+  "a preparation that kills its su, and succeeds": {
+    script: `${LOGIN} & ${GOES_ON}; kill $!; wait`,
+    lines: "Type=simple\nExecStartPre=sh /run/dump.sh\nExecStart=sleep 99",
+    end: GO,
+  },
+  "a last step that is cut short, of a unit that remains": {
+    script: `${LOGIN} & ${GOES_ON}; exit 124`,
+    lines: "RemainAfterExit=yes\nExecStart=true\nExecStartPost=-sh /run/dump.sh",
+    end: GO,
+  },
   "a reload that has failed": {
     script: `${LOGIN} & ${GOES_ON}; exit 1`,
     lines: RELOADS,
     before: "systemctl start dump",
     job: "systemctl reload dump",
+    end: GO,
+  },
+  "a failed reload that a restart follows": {
+    script: `${LOGIN} & ${GOES_ON}; exit 1`,
+    lines: RELOADS,
+    before: "systemctl start dump",
+    job: "systemctl reload dump || systemctl restart dump",
+    end: GO,
+  },
+  "a failed reload that daemon-reload follows": {
+    script: `${LOGIN} & ${GOES_ON}; exit 1`,
+    lines: RELOADS,
+    before: "systemctl start dump",
+    job: "systemctl reload dump; systemctl daemon-reload",
+    end: GO,
+  },
+  "a preparation that daemon-reload follows": {
+    script: `${LOGIN} & ${GOES_ON}`,
+    lines: "Type=simple\nExecStartPre=sh /run/dump.sh\nExecStart=sleep 99",
+    job: "systemctl start dump; systemctl daemon-reload",
+    end: GO,
+  },
+  "a task that is called by an alias": {
+    script: `${LOGIN} & ${GOES_ON}`,
+    before: "ln -sf dump.service /etc/systemd/system/nightly.service; systemctl daemon-reload",
+    job: "systemctl start nightly",
+    end: `${GO}; sleep 8; rm /etc/systemd/system/nightly.service`,
+  },
+  "a task that is called by a pattern": {
+    script: `[ -e /run/failed ] || { : >/run/failed; exit 1; }; rm /run/failed; ${LOGIN} & ${GOES_ON}`,
+    before: "systemctl start dump || true",
+    job: "systemctl start --all 'd[t-v]m?.*'",
     end: GO,
   },
   "a follower": { script: LOGIN, job: "systemctl start prepare", end: STOP },
@@ -116,6 +163,19 @@ for (const [what, scene] of Object.entries(ENDED))
   test(`G13: a login ends with the job although its task has ended first: ${what}`, async (t) => {
     if (!(await hasLogind())) return t.skip("no logind");
     assert.equal(await outlasts(t, scene), false);
+  });
+
+const IN_USERS_SCOPE = `systemd-run --user --scope sh -c '${WORK} | cat' & ${GOES_ON}`;
+const AS_WORKER = "runuser -u worker -- env XDG_RUNTIME_DIR=/run/user/$(id -u worker)";
+for (const [whose, scene] of Object.entries({
+  "a user's task": {
+    job: `${AS_WORKER} systemd-run --user --wait -G sh /run/dump.sh`,
+    script: IN_USERS_SCOPE,
+  },
+  "the system's task": { script: `${AS_WORKER} ${IN_USERS_SCOPE}` },
+}))
+  test(`G13: a scope of a user's systemd ends with the job although ${whose} has ended first`, async (t) => {
+    if (await startUserManager(t)) assert.equal(await outlasts(t, { ...scene, end: GO }), false);
   });
 
 const SPARED: Record<string, Scene> = {
@@ -140,6 +200,23 @@ const SPARED: Record<string, Scene> = {
     lines: RELOADS,
     before: "systemctl start dump",
     job: "systemctl reload dump",
+    end: GO,
+  },
+  "the login of a good reload before a failed one": {
+    script: `[ -e /run/go ] && exit 1; ${LOGIN} & ${GOES_ON}`,
+    lines: RELOADS,
+    before: "systemctl start dump",
+    job: "systemctl reload dump; systemctl reload dump",
+    end: GO,
+  },
+  "the login of a start whose exit code is ignored": {
+    script: `${LOGIN} & ${GOES_ON}; exit 1`,
+    lines: "RemainAfterExit=yes\nExecStart=-sh /run/dump.sh",
+    end: GO,
+  },
+  "the login of a start whose exit code is accepted": {
+    script: `${LOGIN} & ${GOES_ON}; exit 2`,
+    lines: "RemainAfterExit=yes\nSuccessExitStatus=1 2",
     end: GO,
   },
   "Podman's name server": {
