@@ -303,6 +303,10 @@ export async function supervise(
     },
     onOver: (unit) => units.delete(unit),
     onCancelled: sayCancelled,
+    onScope: (unit) => {
+      if (stoppedBy === null && !lease.signal.aborted && !leftovers?.includes(unit))
+        warn(`${unit} is ended with the job, because a task, a preparation or a failed command has left it`);
+    },
     onRestarted: (id) => warn(describeRestarted(id)),
     onUnguarded: (program) => warn(describeGuest(program)),
     onRefused: () => {

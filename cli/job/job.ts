@@ -17,6 +17,7 @@
  *                     unit WORDS        a client waits for a unit of systemd
  *                     over MANAGER UNIT nothing is at work for that client any more
  *                     cancelled UNIT    the guard has cancelled this server's start
+ *                     scope UNIT        the guard has ended this login or scope
  *                     unguarded PROGRAM a client waits for work that the guard cannot end
  *                     refused           the guard has told a `compose up` to stop
  *                     mounted PATH      the job has mounted a disk, which outlasts it
@@ -69,6 +70,7 @@ export interface JobRequest {
   onUnit?(report: string): void;
   onOver?(unit: string): void;
   onCancelled?(unit: string): void;
+  onScope?(unit: string): void;
   onRestarted?(id: string): void;
   onUnguarded?(program: string): void;
   onRefused?(): void;
@@ -192,6 +194,7 @@ async function attend(
     onUnit,
     onOver,
     onCancelled,
+    onScope,
     onRestarted,
     onUnguarded,
     onRefused,
@@ -242,6 +245,7 @@ async function attend(
     if (type === "unit") onUnit?.(rest.join(" "));
     if (type === "over") onOver?.(rest.join(" "));
     if (type === "cancelled") onCancelled?.(rest[0]!);
+    if (type === "scope") onScope?.(rest[0]!);
     if (type === "restarted") onRestarted?.(rest[0]!);
     if (type === "unguarded") onUnguarded?.(rest[0]!);
     if (type === "refused") onRefused?.();

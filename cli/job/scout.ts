@@ -177,7 +177,7 @@ sub pause_units {
   }
 }
 sub resume_units { resume(keys %is_paused); %is_paused = () }
-my $passes;
+my ($passes, %is_told);
 # One pass at the job's end. It returns the names of the units that were still there.
 sub end_units {
   my ($look_at, $has_time) = @_;
@@ -194,5 +194,6 @@ sub end_units {
   $passes++ if !$has_time;
   resume_units() if !$is_unanswered && !(@units && ($has_time || $awaits_next));
   report('cancelled', $_) for splice(@cancelled);
+  report('scope', $_) for grep { /\.scope$/ && !$is_told{$_}++ } @units;
   return @units;
 }`;

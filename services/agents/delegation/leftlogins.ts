@@ -154,7 +154,9 @@ sub is_of_failed_reload {
   # The journal may have read the reload's first entry late.
   $end++ if defined $end && $entries[$end] !~ /^JOB_RESULT=/m && $entries[$end] =~ /^__MONOTONIC_TIMESTAMP=(\d+)/m
     && $1 < $began_at + 100000;
-  return $end && $entries[$end] =~ /^JOB_RESULT=(?!done)/m;
+  # LogLevelMax= may let only the failure through.
+  my $has_begun = $end || defined $end && $step_of_command{$opener_of{$scope}{command}} eq 'reload';
+  return $has_begun && $entries[$end] =~ /^JOB_RESULT=(?!done)/m;
 }
 # systemd itself lets a preparation leave no process. Any other command may, unless it has failed or was cut short.
 sub may_leave_nothing {

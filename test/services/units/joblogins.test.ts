@@ -35,7 +35,7 @@ async function outlasts(
   await machine.write("/run/dump.sh", `${script}\ntrue\n`);
   for (const [name, text] of Object.entries(units))
     await machine.write(`/etc/systemd/system/${name}.service`, `${text}\n`);
-  await machine.run(["sh", "-c", `rm -f /run/go; systemctl daemon-reload; ${before}`]);
+  await machine.run(["sh", "-c", `rm -f /run/go /run/told; systemctl daemon-reload; ${before}`]);
   t.after(() => machine.tryRun(["sh", "-c", `${STOP}; pkill -fx '${WORK}'; systemctl reset-failed`]));
   await startJob(job);
   await machine.run(["sh", "-c", end]);
@@ -134,7 +134,7 @@ const ENDED: Record<string, Scene> = {
   },
   "a failed reload that daemon-reload follows": {
     script: `${LOGIN} & ${GOES_ON}; exit 1`,
-    lines: RELOADS,
+    lines: `${RELOADS}\nLogLevelMax=warning`,
     before: "systemctl start dump",
     job: "systemctl reload dump; systemctl daemon-reload",
     end: GO,
@@ -163,6 +163,7 @@ for (const [what, scene] of Object.entries(ENDED))
   test(`G13: a login ends with the job although its task has ended first: ${what}`, async (t) => {
     if (!(await hasLogind())) return t.skip("no logind");
     assert.equal(await outlasts(t, scene), false);
+    assert.match(await machine.run(["cat", "/run/told"]), /\.scope/);
   });
 
 const IN_USERS_SCOPE = `systemd-run --user --scope sh -c '${WORK} | cat' & ${GOES_ON}`;
