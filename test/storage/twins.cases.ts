@@ -6,7 +6,7 @@ import { basename } from "node:path";
 import { test } from "node:test";
 import { listMounts } from "../../services/agents/storage/mounts.ts";
 import { canReach } from "../../services/agents/storage/signatures.ts";
-import { folder, outsider, runner, sh, start, stop } from "./bench.ts";
+import { failure, folder, outsider, runner, sh, start, stop } from "./bench.ts";
 import { attach, identityIn, memberOn, newDisk, noBtrfs, withId } from "./loops.ts";
 
 test("X8: a refusal names the WWID that two disks share", async (t) => {
@@ -16,6 +16,18 @@ test("X8: a refusal names the WWID that two disks share", async (t) => {
   t.after(() => sh("umount stranger"));
   const found = await runner.probe(memberOn("tgt.data", one));
   assert.match(found?.why ?? "", /stranger.*has the same WWID, naa.6000; if it is another disk/);
+});
+
+test("X8: a mount stays sound when its link turns to a second path of the disk", async (t) => {
+  const [first, second] = [await newDisk("paths"), await attach("paths.img")];
+  for (const each of [first, second]) await withId(t, each, "6100");
+  const usual = memberOn("paths.data", `${folder}/paths.link`);
+  const member = { ...usual, monitor: { ...usual.monitor, every: 200 } };
+  await sh(`ln -s ${first} paths.link`);
+  await start(member);
+  const other = await newDisk("otherpath");
+  await sh(`ln -sfn ${second} paths.link; sleep 3; ln -sfn ${other} paths.link`);
+  assert.match(await failure().finally(() => stop(member)), new RegExp(`now names ${other},`));
 });
 
 test("X10, X12: a second id hides neither the disk nor its mount, and a clone is none of it", async (t) => {

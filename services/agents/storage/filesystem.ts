@@ -26,6 +26,7 @@ import {
 } from "./formerdisks.ts";
 import { requireClearedDisk } from "./identity.ts";
 import { awaitMountsAbove, whyMountIsMissed } from "./latemounts.ts";
+import { isOtherPathTo } from "./media.ts";
 import { whyUnmountable } from "./mountfailure.ts";
 import { isWithin, listMounts, type Mount, mountsToward, withMountsOn } from "./mounts.ts";
 import { otherGroupsOn, spareOriginals } from "./othermounts.ts";
@@ -208,7 +209,9 @@ async function examine(resource: Resource, place: Place, operation: Operation): 
     return failed(`${what} is in use by ${nameUsers(users)}; free it`);
   }
   // A snapshot that is attached takes such a name over, and the mount is as good as before.
-  const mounted = operation.recurs && isNameOfContent(subject) ? knownDisk(mount.source) : null;
+  const isAsGood =
+    (operation.recurs && isNameOfContent(subject)) || (place.disk && isOtherPathTo(place.disk, mount.source));
+  const mounted = isAsGood ? knownDisk(mount.source) : null;
   const disk = place.disk && (mounted ?? place.disk);
   if (isDisk && (disk === null || !isOf(disk, mount)))
     return failed(

@@ -98,7 +98,8 @@ async function readAllDevices(
   const isOneCommit = Number(newest.found.mounts) - Number(oldest.found.mounts) === 1;
   const lag =
     `${oldest.disk.path} lacks the last writes of its Btrfs. If it is a copy, attach the real device. ` +
-    "If it has been away from a mirror, stop the group, mount without it by -o degraded, and run btrfs replace" +
+    "If it has been away from a mirror, stop the group, give that device to wipefs -a and btrfs device scan -u, " +
+    "mount the other by -o degraded, and run btrfs replace" +
     (isOneCommit ? ". If it has never been away, but the holder has lost power, mount it by hand once" : "");
   return { found: newest.found, lag };
 }

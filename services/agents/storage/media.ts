@@ -69,6 +69,12 @@ export function devicesWithin(extent: Extent): Disk[] {
   });
 }
 
+/** Whether `path` is a second path to that disk. udev gives their common link to the one with the last event. */
+export function isOtherPathTo(disk: Disk, path: string): boolean {
+  const [own, other] = [disk, knownDisk(path)].map((each) => (each ? mediumOf(extentOf(each.number)) : ""));
+  return own === other && own!.startsWith("wwid ");
+}
+
 export const overlap = (a: Extent, b: Extent): boolean => a.every((step, i) => step === (b[i] ?? step));
 
 const wwidOf = (number: string): string =>

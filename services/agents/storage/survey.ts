@@ -28,7 +28,7 @@ import { isContainer, usersOfBlocks, usersOfDisks } from "./diskusers.ts";
 import { formerDisks, sequenceOf } from "./formerdisks.ts";
 import { type Further, identityOf, inspect, isSurelyNoneOf } from "./identity.ts";
 import { activeLayerOf } from "./layers.ts";
-import { devicesWithin, extentOf, extentOfMedium, isInFile, mediumOf } from "./media.ts";
+import { devicesWithin, extentOf, extentOfMedium, isInFile, isOtherPathTo, mediumOf } from "./media.ts";
 import { listMounts } from "./mounts.ts";
 import { furtherExtentsOf, isBtrfs, mountedPartsOf, writerOfParts } from "./parts.ts";
 import { devicesWith } from "./signatures.ts";
@@ -197,7 +197,9 @@ async function read(
   const source = await findSource(mountedNameOf(spec), run);
   const { disk } = source;
   const at = isStarted ? await mountPointOf(mountOf(spec)?.at ?? "", run) : null;
-  const isMounted = listMounts().some((mount) => mount.at === at && (disk === null || isOf(disk, mount)));
+  const isMounted = listMounts().some(
+    (mount) => mount.at === at && (disk === null || isOf(disk, mount) || isOtherPathTo(disk, mount.source)),
+  );
   const seen = await inspect(spec, source, sought, run, { isMounted });
   const { found, devices } = seen ?? {};
   // An earlier member may bring a further device up.
