@@ -53,6 +53,7 @@ const disksUnit = join(dirname(unit), "leasehold-disks.service");
 // The same holds for a disk (X11).
 const disksLink = join(dirname(unit), "sysinit.target.wants/leasehold-disks.service");
 const disksRule = join(root, "usr/lib/udev/rules.d/94-leasehold.rules");
+const guardsLock = join(root, "usr/lib/tmpfiles.d/leasehold.conf");
 const manual = join(root, "usr/share/doc/leasehold");
 const commands = { leasehold: "cli/main.js", leaseholdd: "daemon/main.js" };
 
@@ -68,6 +69,7 @@ function remove() {
   rmSync(disksLink, { force: true });
   rmSync(disksUnit, { force: true });
   rmSync(disksRule, { force: true });
+  rmSync(guardsLock, { force: true });
   // Remove the drop-ins that keep a group's units from starting without a lease (docs/services.md).
   for (const units of [
     dirname(unit),
@@ -86,6 +88,7 @@ function tellSystemd() {
   if (root !== "/" || !existsSync("/run/systemd/system")) return;
   if (spawnSync("systemctl", ["daemon-reload"], { stdio: "inherit" }).status !== 0)
     console.error("install: systemd has not reloaded its units; run `systemctl daemon-reload`");
+  if (!removes) spawnSync("systemd-tmpfiles", ["--create", guardsLock], { stdio: "inherit" });
 }
 
 /** Exits if it does not run. Below another root, the program is not this machine's to try. */
@@ -161,6 +164,7 @@ async function install() {
   cpSync(join(source, "packaging/systemd/leasehold-mac.service"), bootUnit);
   cpSync(join(source, "packaging/systemd/leasehold-disks.service"), disksUnit);
   cpSync(join(source, "packaging/udev/94-leasehold.rules"), disksRule);
+  cpSync(join(source, "packaging/tmpfiles/leasehold.conf"), guardsLock);
   for (const link of [bootLink, disksLink]) {
     mkdirSync(dirname(link), { recursive: true });
     rmSync(link, { force: true });

@@ -56,7 +56,7 @@ export const SYSTEM_CALLS = {
 };
 export const CLOCK_CALL = String(SYSTEM_CALLS.clock);
 
-/** Only root may open it, so no other user can hold a lock in it. */
+/** Only root may open it, so no other user can hold a lock in it. packaging/tmpfiles/leasehold.conf makes it. */
 export const GUARDS_LOCK = "/run/leasehold-units.lock";
 
 /**

@@ -15,6 +15,7 @@ import {
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { after, before, test } from "node:test";
+import { GUARDS_LOCK } from "../../services/agents/perl.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const folder = mkdtempSync(join(tmpdir(), "leasehold-package-"));
@@ -77,6 +78,13 @@ test("X11: the installed machine reserves its disks before fstab, whether or not
   assert.match(readFileSync(wanted, "utf8"), /^Conflicts=shutdown\.target/m, "a soft reboot runs it again");
   const [rule = ""] = readdirSync(join(machine, "usr/lib/udev/rules.d"));
   assert.ok(rule.endsWith("leasehold.rules") && rule < "95-dm-notify.rules", rule);
+});
+
+test("G13: the installed machine has the guards' lock before any job needs it", () => {
+  const machine = join(folder, "locking");
+  run(root, process.execPath, "packaging/install.mjs", "--root", machine);
+  const rules = readFileSync(join(machine, "usr/lib/tmpfiles.d/leasehold.conf"), "utf8");
+  assert.ok(rules.includes(`\nf ${GUARDS_LOCK} 0600 root`), rules);
 });
 
 test("the commands start a Node.js whose path has a space", () => {
