@@ -15,7 +15,7 @@ import { ambiguityOf, identityOf, inspect } from "../../services/agents/storage/
 import { listMounts } from "../../services/agents/storage/mounts.ts";
 import { diskOf, NamedMounts } from "../../services/agents/storage/namedmounts.ts";
 import { canReach, pathOf } from "../../services/agents/storage/signatures.ts";
-import { folder, isMounted, node, outsider, resource, runner, sh, start, stop } from "./bench.ts";
+import { folder, isMounted, node, outsider, resource, runner, sh, start, stop, warning } from "./bench.ts";
 import {
   attach,
   identityIn,
@@ -142,6 +142,21 @@ test("X10: a half of a Btrfs mirror that lags is named", { skip: noBtrfs }, asyn
   await sh(`dd if=/dev/zero of=${devices[1]} bs=1M count=1 conv=fsync status=none`);
   const { isOldCopy, isSetBack } = await look();
   assert.deepEqual([isOldCopy, isSetBack], [true, undefined], "once the newer half is lost");
+});
+
+test("X10: so is one that has returned during the mount", { skip: noBtrfs }, async (t) => {
+  await sh("truncate -s 300M away1.img away2.img; mkfs.btrfs -qK -d raid1 -m raid1 away1.img away2.img");
+  const devices = [await attach("away1.img"), await attach("away2.img")];
+  const usual = memberOn("away.data", devices[0]!, `device=${devices[1]}`);
+  const member = { ...usual, monitor: { ...usual.monitor, every: 200 } };
+  await start(member);
+  t.after(() => stop(member));
+  const write = "echo new >away.data/file; sync -f away.data";
+  await sh(`chattr +i away2.img; ${write}`).finally(() => sh(`chattr -i away2.img`));
+  await sh(write);
+  if (!/write_io_errs +[1-9]/.test(await sh("btrfs device stats away.data")))
+    return t.skip("this folder's file system lets an open file be written all the same");
+  assert.match(await warning(/has missed writes/), /device 2 of the Btrfs/);
 });
 
 test("X10: so is any other device of a Btrfs that lags", { skip: noBtrfs }, async () => {

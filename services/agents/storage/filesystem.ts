@@ -31,6 +31,7 @@ import { whyUnmountable } from "./mountfailure.ts";
 import { isWithin, listMounts, type Mount, mountsToward, withMountsOn } from "./mounts.ts";
 import { otherGroupsOn, spareOriginals } from "./othermounts.ts";
 import { forgetMount, notedMount, noteMount, ownMount, type Place, showsWhatIsAsked } from "./ownmount.ts";
+import { describeLostWrites } from "./parts.ts";
 import { withPin } from "./pin.ts";
 import { learnLayout, requireRecoverable, requireUnusedByGroup, stampMount, thaw } from "./preparations.ts";
 import { whyReplaced, whyStaleBind } from "./replaced.ts";
@@ -191,6 +192,8 @@ export const isForReading = ({ parameters: { options = "" } }: Resource): boolea
 export const isWronglyReadOnly = (resource: Resource, { options }: Mount): boolean =>
   !isForReading(resource) && READ_ONLY.some((flag) => options.includes(flag));
 
+const warned = new Set<string>();
+
 async function examine(resource: Resource, place: Place, operation: Operation): Promise<Health> {
   const { subject, monitor } = resource;
   const { at, isDisk } = place;
@@ -236,6 +239,9 @@ async function examine(resource: Resource, place: Place, operation: Operation): 
   else if (isDisk && notedMount(operation) === undefined && !showsWhatIsAsked(resource, mount))
     return failed(`the folder ${mount.root} of ${subject} is mounted at ${at}; unmount it`);
   if (isWronglyReadOnly(resource, mount)) return failed(`${at} has become read-only; see dmesg`);
+  const loss = describeLostWrites(mount);
+  if (loss !== null && !warned.has(`${mount.id} ${loss}`)) operation.warn(loss);
+  if (loss !== null) warned.add(`${mount.id} ${loss}`);
   const file = monitor.depth >= WRITING_DEPTH && !isForReading(resource) ? ".leasehold-monitor" : "";
   const { status, summary } = await operation.run([
     "sh",

@@ -1,10 +1,12 @@
 /** The further devices of a file system. Its name fixes none of them, so a snapshot could stand in for one (X10). */
+import { basename } from "node:path";
 import { type DiskIdentity, FIXED_NAME, isWorldwide } from "../../disknames.ts";
 import type { Resource } from "../../port.ts";
 import type { Operation } from "../resources/agent.ts";
 import { type Disk, knownDisk } from "./disks.ts";
-import { namesIn } from "./kernelfiles.ts";
+import { namesIn, realPathOf } from "./kernelfiles.ts";
 import { attribute, devicesWithin, type Extent, extentOf, extentOfMedium, mediumOf } from "./media.ts";
+import type { Mount } from "./mounts.ts";
 import { areApart, devicesBeside } from "./signatures.ts";
 import { nameUsers } from "./users.ts";
 import { lateWritesTo, writersOf } from "./writers.ts";
@@ -16,6 +18,22 @@ const idsOf = (numbers: readonly string[]): string[] =>
 export function mountedPartsOf(fileSystem: string): string[] {
   const folder = `/sys/fs/${fileSystem.replace(" ", "/")}/devices`;
   return idsOf(namesIn(folder).map((name) => attribute(`${folder}/${name}/dev`)));
+}
+
+/** About a device that has been away. Btrfs levels its generation at the next commit, but keeps these counts. */
+export function describeLostWrites({ type, source, at }: Mount): string | null {
+  const name = type === "btrfs" && basename(realPathOf(`/sys/dev/block/${knownDisk(source)?.number}`) ?? "");
+  const pool =
+    name && namesIn("/sys/fs/btrfs").find((id) => namesIn(`/sys/fs/btrfs/${id}/devices`).includes(name));
+  const folder = `/sys/fs/btrfs/${pool}/devinfo`;
+  const ids = pool ? namesIn(folder) : [];
+  const failed = ids.filter((id) =>
+    /^(write|flush)_errs [1-9]/m.test(attribute(`${folder}/${id}/error_stats`)),
+  );
+  return ids.length < 2 || failed.length === 0
+    ? null
+    : `device ${failed.join(" and ")} of the Btrfs at ${at} has missed writes, so files without checksums may show ` +
+        "old data, which no scrub mends; use btrfs replace, or btrfs device stats -z if there are no such files";
 }
 
 export const isBtrfs = (fileSystem: string): boolean => fileSystem.startsWith("btrfs ");
