@@ -21,7 +21,7 @@ import { isOldLog, noteJournal, withJournal } from "./journals.ts";
 import { USUAL_TYPES } from "./keeperscript.ts";
 import { namesIn } from "./kernelfiles.ts";
 import { devicesWithin, extentOf, extentOfFile, extentOfMedium, mediumOf } from "./media.ts";
-import { isBtrfs, journalOf, mountedPartsOf, type Parts, partNamesIn, partsOf } from "./parts.ts";
+import { isBtrfs, journalOf, LAG_CURE, mountedPartsOf, type Parts, partNamesIn, partsOf } from "./parts.ts";
 import { copyOf, devicesBeside, hidesMounts } from "./signatures.ts";
 
 /** Prints `mounts` for each file system that the start of a disk could be. Zeros would pass for an old copy. */
@@ -95,12 +95,9 @@ async function readAllDevices(
   await wait(COMMIT_MS);
   const again = await identityOf({ disk: oldest.disk, image: null }, run, { isMounted: true });
   if (again && !lacksMount(again, newest.found)) return { found: newest.found };
-  const isOneCommit = Number(newest.found.mounts) - Number(oldest.found.mounts) === 1;
   const lag =
     `${oldest.disk.path} lacks the last writes of its Btrfs. If it is a copy, attach the real device. ` +
-    "If it has been away from a mirror, stop the group, give that device to wipefs -a and btrfs device scan -u, " +
-    "mount the other by -o degraded, and run btrfs replace" +
-    (isOneCommit ? ". If it has never been away, but the holder has lost power, mount it by hand once" : "");
+    `Otherwise erase nothing, and ${LAG_CURE}`;
   return { found: newest.found, lag };
 }
 

@@ -20,6 +20,8 @@ export function mountedPartsOf(fileSystem: string): string[] {
   return idsOf(namesIn(folder).map((name) => attribute(`${folder}/${name}/dev`)));
 }
 
+export const LAG_CURE = 'see "A device of a Btrfs that has been away" in storage.md';
+
 /** About a device that has been away. Btrfs levels its generation at the next commit, but keeps these counts. */
 export function describeLostWrites({ type, source, at }: Mount): string | null {
   const name = type === "btrfs" && basename(realPathOf(`/sys/dev/block/${knownDisk(source)?.number}`) ?? "");
@@ -33,7 +35,7 @@ export function describeLostWrites({ type, source, at }: Mount): string | null {
   return ids.length < 2 || failed.length === 0
     ? null
     : `device ${failed.join(" and ")} of the Btrfs at ${at} has missed writes, so files without checksums may show ` +
-        "old data, which no scrub mends; use btrfs replace, or btrfs device stats -z if there are no such files";
+        `old data; ${LAG_CURE}`;
 }
 
 export const isBtrfs = (fileSystem: string): boolean => fileSystem.startsWith("btrfs ");
