@@ -35,6 +35,10 @@ const plainChoice = (name: string, value: string): string | number =>
     ? value.toLowerCase().replace(/^\/+|\/+$/g, "")
     : (name === "target" && targetOf(value)) || value;
 
+/** The stock agents take a hyphen for an underscore. */
+const optionsOf = ({ options = {} }: RemoteDeviceSpec): Record<string, string> =>
+  Object.fromEntries(Object.entries(options).map(([name, value]) => [name.replaceAll("-", "_"), value]));
+
 /** `neighbours`: the entries with the same address. */
 function choosesMachine(
   [name, value]: readonly [string, string],
@@ -48,7 +52,7 @@ function choosesMachine(
   if (name === "target") return ![0, 0x20].includes(targetOf(value));
   // The first unit is the default, and only a BMC with one system works without naming it.
   if (name === "switch") return Number(value) !== 1;
-  if (name === "systems_uri") return neighbours.every(({ options }) => options?.systems_uri !== undefined);
+  if (name === "systems_uri") return neighbours.every((each) => optionsOf(each).systems_uri !== undefined);
   return !STOCK_MANNER.test(name);
 }
 
@@ -58,7 +62,7 @@ const addressOf = ({ address, options }: RemoteDeviceSpec) => address ?? options
 export function physicalKeyOf({ devices = [] }: ClusterDocument, { device, outlet }: Outlet): string {
   const spec = devices.find(({ name }) => name === device);
   if (spec === undefined || spec.type === "lab") return `${device}\n${outlet}`;
-  const { type, agent = "", user, options = {} } = spec;
+  const [{ type, agent = "", user }, options] = [spec, optionsOf(spec)];
   const address = addressOf(spec);
   const port = String(spec.port ?? options.ipport ?? "").replace(USUAL_PORT, "");
   const neighbours = devices.filter(

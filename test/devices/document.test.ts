@@ -94,6 +94,7 @@ test("an option for the way to talk does not make a copied line another device",
     assert.ok(!isCopy({ [name]: value }), name);
   for (const target of ["0", "0x20", "040"]) assert.ok(isCopy({ target }), target);
   assert.ok(!isCopy({ systems_uri: "/2" }, { systems_uri: "/1" }));
+  assert.ok(isCopy({ "systems-uri": "/1" }, { systems_uri: "/1" }));
   assert.ok(isCopy({ systems_uri: "/Systems/1/" }, { systems_uri: "/systems/1" }));
   assert.ok(!isCopy({ page: "2" }, { page: "1" }, "/opt/relay"), "a site's own agent");
 });
