@@ -48,7 +48,7 @@ const FORWARDED: readonly NodeJS.Signals[] = [
 ];
 /** How long the rest of a job may run after its command has exited, as the compressor in `>(xz)` does. */
 const GRACE_MS = 5000;
-const UNIT_NAME = /\.(service|target|mount|socket|timer|path)$/;
+const UNIT_NAME = /\.(service|target|mount|socket|timer|path)$|[*?[]/;
 /** Added to the signal's number in the exit code, as in a shell. */
 const SIGNAL_EXIT_BASE = 128;
 /** The job is killed this long before the lease ends, so that it is gone in time. */

@@ -71,13 +71,18 @@ export const PERL_PAUSES = String.raw`sub parents_first {
   }
   return sort { $depth{$a} <=> $depth{$b} } keys %depth;
 }
-my ($O_CREAT, $F_OFD_GETLK, $F_OFD_SETLK, $F_RDLCK, $F_WRLCK, $F_UNLCK, $claims) = (0x40, 36, 37, 0, 1, 2);
+my ($O_CREAT, $F_OFD_GETLK, $F_OFD_SETLK, $F_RDLCK, $F_WRLCK, $F_UNLCK, %claims) = (0x40, 36, 37, 0, 1, 2);
+# A user's guard can open only that user's folder, so root's uses that too.
 sub lock_pid {
-  my ($order, $lock) = ($_[0], pack('ssx4qqx8', $_[1], 0, $_[2], 1));
-  $claims or sysopen($claims, $> ? "/run/user/$>" : '${GUARDS_LOCK}', $> ? 0 : $O_CREAT, 0600) or undef $claims;
-  return $claims && fcntl($claims, $order, $lock) ? unpack('s', $lock) : $F_UNLCK;
+  my ($order, $type, $pid) = @_;
+  my $owner = (stat("/proc/$pid"))[4];
+  return map {
+    my $lock = pack('ssx4qqx8', $type, 0, $pid, 1);
+    $claims{$_} or sysopen($claims{$_}, $_, /lock$/ ? $O_CREAT : 0, 0600) or delete $claims{$_};
+    $claims{$_} && fcntl($claims{$_}, $order, $lock) ? unpack('s', $lock) : ();
+  } $> ? () : '${GUARDS_LOCK}', $owner ? "/run/user/$owner" : ();
 }
-sub is_claimed { return lock_pid($F_OFD_GETLK, $F_WRLCK, $_[0]) != $F_UNLCK }
+sub is_claimed { return scalar grep { $_ != $F_UNLCK } lock_pid($F_OFD_GETLK, $F_WRLCK, $_[0]) }
 sub pause_one { lock_pid($F_OFD_SETLK, $F_RDLCK, $_[0]); kill('STOP', $_[0]) }
 sub pause { pause_one($_) for parents_first(@_) }
 sub in_state { my $state = shift; return grep { get("/proc/$_/status") =~ /^State:\s+(?:$state)/m } @_ }

@@ -8,8 +8,8 @@ export const PERL_LEFT_LOGINS = String.raw`
 # By "MANAGER SCOPE": the run that has opened it, or "-"; and the pids of that run's command and of the opener,
 # with its run's id.
 my (%run_behind, %opener_of);
-# By run, its unit as "MANAGER UNIT". By the pid of a task's command, its run and the unit's SubState.
-my (%unit_of_run, %is_triggered, %run_of_command, %step_of_command, %is_client);
+# By run, its unit as "MANAGER UNIT". By the pid of a task's command, its run, the unit's SubState and its words.
+my (%unit_of_run, %is_triggered, %run_of_command, %step_of_command, %words_of_command, %is_client);
 sub present_runs {
   my %units;
   for my $manager (managers_of('--system', keys %of_systemd, keys %followers)) {
@@ -23,10 +23,12 @@ sub present_runs {
 sub note_opener {
   my ($scope, $pid) = @_;
   my $opener = $opener_of{$scope};
-  for (; $pid > 1; ($pid) = parent_and_birth($pid)) {
+  # A user's systemd is the parent of its units' commands, and has a run of its own.
+  for (; $pid > 1 && get("/proc/$pid/comm") ne "systemd\n"; ($pid) = parent_and_birth($pid)) {
     my ($run) = variable_of($pid, 'INVOCATION_ID') =~ /^([0-9a-f]{32})\z/;
     my ($command) = variable_of($pid, 'SYSTEMD_EXEC_PID') =~ /^(\d+)\z/a;
     $opener->{command} ||= $command;
+    $words_of_command{$command} ||= get("/proc/$command/cmdline") =~ tr/\0/ /r if $command;
     $opener->{run} ||= $run;
     next if $unit_of_run{$run} !~ /\.service$/;
     $is_triggered{$run} = 1 if variable_of($pid, 'TRIGGER_UNIT');
@@ -105,10 +107,12 @@ sub run_of_pid {
 # For an opener that was not seen in time: systemd knows the command of a failed unit, and su logs its login.
 sub trace_openers {
   my ($since, @scopes) = @_;
-  my $listing = ask_systemd('--system', qw(list-units --state=failed,auto-restart --type=service --plain --full));
-  my @failed = $listing =~ /^\W*(\S+\.service) /mg;
-  $run_of_command{$_->{ExecMainPID}} ||= $_->{InvocationID}
-    for grep { $_->{ExecMainPID} } @failed ? states_of('--system', @failed) : ();
+  for my $manager (grep { !stranger_of($_) } managers_of('--system', keys %of_systemd)) {
+    my $listing = ask_systemd($manager, qw(list-units --state=failed,auto-restart --type=service --plain --full));
+    my @failed = $listing =~ /^\W*(\S+\.service) /mg;
+    $run_of_command{$_->{ExecMainPID}} ||= $_->{InvocationID}
+      for grep { $_->{ExecMainPID} } @failed ? states_of($manager, @failed) : ();
+  }
   my ($from) = sort { $a <=> $b } map { int($since / 1e6 + $_ - 2) } @leads;
   for my $scope (@scopes) {
     my ($run, $command, $pid) = @{$opener_of{$scope}}{qw(run command pid)};
@@ -144,35 +148,53 @@ sub is_called {
   return $is_behind{"$key @called"} //=
     !is_machines($manager, $state, 0) && grep { needed_by($manager, $_, $state) } @called;
 }
-# Whether that scope has begun during a reload of this run that has failed.
-sub is_of_failed_reload {
-  my ($manager, $run, $scope) = @_;
-  my ($began_at) = map { $_->{InactiveExitTimestampMonotonic} } states_of(split(' ', $scope)) or return 0;
+# The result of the reload during which that scope has begun. LogLevelMax= may hide its start, or its result too.
+sub result_of_reload {
+  my ($manager, $run, $scope, $is_sure) = @_;
+  my ($began_at) = map { $_->{InactiveExitTimestampMonotonic} } states_of(split(' ', $scope)) or return '';
   my @question = (qw(--boot -n1000 -oexport --output-fields=JOB_RESULT), field_of($manager, "INVOCATION_ID=$run"));
-  my @entries = split(/\n\n/, ask_by('journalctl', $manager, @question, 'JOB_TYPE=reload'));
-  my ($end) = grep { $entries[$_] =~ /^__MONOTONIC_TIMESTAMP=(\d+)/m && $1 > $began_at } 0 .. $#entries;
-  # The journal may have read the reload's first entry late.
-  $end++ if defined $end && $entries[$end] !~ /^JOB_RESULT=/m && $entries[$end] =~ /^__MONOTONIC_TIMESTAMP=(\d+)/m
-    && $1 < $began_at + 100000;
-  # LogLevelMax= may let only the failure through.
-  my $has_begun = $end || defined $end && $step_of_command{$opener_of{$scope}{command}} eq 'reload';
-  return $has_begun && $entries[$end] =~ /^JOB_RESULT=(?!done)/m;
+  my $text = ask_by('journalctl', $manager, @question, 'JOB_TYPE=reload');
+  my @entries = map { +{ /^(\w+)=(.*)/mg } } split(/\n\n/, $text);
+  my ($end) = grep { $entries[$_]{JOB_RESULT} && $entries[$_]{__MONOTONIC_TIMESTAMP} > $began_at } 0 .. $#entries
+    or return '';
+  # The journal may have read the start late.
+  my $start = $end && !$entries[$end - 1]{JOB_RESULT} && $entries[$end - 1]{__MONOTONIC_TIMESTAMP};
+  return $is_sure || $start && $start < $began_at + 100000 ? $entries[$end]{JOB_RESULT} : '';
+}
+my %STEP_IN = (condition => 'Condition', 'start-pre' => 'StartPre', start => 'Start', 'start-post' => 'StartPost');
+$STEP_IN{reload} = 'Reload';
+# systemd forgets a command's pid and result at the next run and at daemon-reload. Its words and the scout still tell
+# the step. A failure that the unit ignores leaves no trace, so it is assumed.
+sub may_have_failed {
+  my ($manager, $run, $scope, @steps) = @_;
+  my $command = $opener_of{$scope}{command};
+  my ($seen, $words) = ($STEP_IN{$step_of_command{$command}}, $words_of_command{$command});
+  @steps = grep { $_->{name} eq $seen } @steps if $seen;
+  my @fitting = grep { $words =~ /(^|[ \/])\Q$_->{words}\E $/ } @steps;
+  @fitting = $seen ? @steps : grep { index(" $words", " $_->{path} ") >= 0 } @steps if !@fitting;
+  return 1 if grep { $_->{name} =~ /Condition|Pre/ || $_->{is_ignored} } @fitting;
+  my $is_reload = @fitting && !grep { $_->{name} ne 'Reload' } @fitting;
+  my $result = result_of_reload($manager, $run, $scope, $is_reload);
+  return $result ? $result ne 'done' : $is_reload;
 }
 # systemd itself lets a preparation leave no process. Any other command may, unless it has failed or was cut short.
 sub may_leave_nothing {
   my ($manager, $state, $run, $scope) = @_;
-  my $command = $opener_of{$scope}{command};
-  return 1 if $step_of_command{$command} =~ /^(condition|start-pre)$/;
-  my $steps = 'ExecCondition,ExecStartPre,ExecStart,ExecReload' . ($state->{Type} eq 'oneshot' ? ',ExecStartPost' : '');
-  my $text = ask_systemd($manager, 'show', "-p$steps,SuccessExitStatus", '--', $state->{Id});
-  # systemd forgets that at the next run and at daemon-reload.
-  my ($step, $is_ignored, $result) =
-    $text =~ /.*^(Exec\w+)=\{ .*? ignore_errors=(\w+) .*?; pid=$command ; code=([^}]*)/ms
-    or return is_of_failed_reload($manager, $run, $scope);
+  my $names = 'ExecCondition,ExecStartPre,ExecStart,ExecStartPost,ExecReload,SuccessExitStatus';
+  my ($text, @steps) = ask_systemd($manager, 'show', "-p$names", '--', $state->{Id});
+  my $form = qr/^Exec(\w+)=\{ path=(.*?) ; argv\[\]=(.*?) ; ignore_errors=(\w+) .*?; pid=(\d+) ; code=([^}]*)/ms;
+  push(@steps, { name => $1, path => $2, words => $3, is_ignored => $4 eq 'yes', pid => $5, result => $6 })
+    while $text =~ /$form/g;
+  # From its ExecStart= on, a server is no part of the job.
+  $_->{is_servers} = $_->{name} eq 'StartPost' && $state->{Type} ne 'oneshot' for @steps;
+  $_->{is_ignored} = 0 for grep { $_->{is_servers} } @steps;
+  my ($step) = grep { $_->{pid} == $opener_of{$scope}{command} } @steps;
+  return may_have_failed($manager, $run, $scope, @steps) if !$step;
+  return 0 if $step->{is_servers};
   # A reload that has timed out has no status. 124 is that of timeout, and the others are a shell's for a signal.
-  my ($status) = $result =~ /^exited ; status=(\d+)/ or return 1;
-  return $step =~ /Condition|Pre/ || $status =~ /^(124|137|143)$/
-    || $status && $is_ignored eq 'no' && $text !~ /^SuccessExitStatus=.*\b$status\b/m;
+  my ($status) = $step->{result} =~ /^exited ; status=(\d+)/ or return 1;
+  return $step->{name} =~ /Condition|Pre/ || $status =~ /^(124|137|143)$/
+    || $status && !$step->{is_ignored} && $text !~ /^SuccessExitStatus=.*\b$status\b/m;
 }
 # A unit that has come up is meant to stay, with the daemons that its commands may leave.
 sub is_jobs_work {

@@ -145,6 +145,24 @@ const ENDED: Record<string, Scene> = {
     job: "systemctl start dump; systemctl daemon-reload",
     end: GO,
   },
+  "a brief preparation of a server that is stopped again": {
+    lines: `Type=simple\nExecStartPre=su - -c '${WORK} & sleep 0.1'\nExecStart=sleep 99`,
+    job: `systemctl start dump; systemctl daemon-reload; ${STOP}; ${GOES_ON}`,
+    end: GO,
+  },
+  "an ignored failure that systemd has forgotten": {
+    script: `${LOGIN} & ${GOES_ON}; kill $!; wait; exit 124`,
+    lines: "RemainAfterExit=yes\nExecStart=true\nExecStartPost=-sh /run/dump.sh",
+    job: "systemctl start dump; systemctl daemon-reload",
+    end: GO,
+  },
+  "a failed reload that has logged nothing": {
+    script: `${LOGIN} & ${GOES_ON}; exit 1`,
+    lines: `${RELOADS}\nLogLevelMax=crit`,
+    before: "systemctl start dump",
+    job: "systemctl reload dump || systemctl restart dump",
+    end: GO,
+  },
   "a task that is called by an alias": {
     script: `${LOGIN} & ${GOES_ON}`,
     before: "ln -sf dump.service /etc/systemd/system/nightly.service; systemctl daemon-reload",
@@ -172,6 +190,10 @@ for (const [whose, scene] of Object.entries({
   "a user's task": {
     job: `${AS_WORKER} systemd-run --user --wait -G sh /run/dump.sh`,
     script: IN_USERS_SCOPE,
+  },
+  "a user's task that has become it": {
+    job: `${AS_WORKER} systemd-run --user --wait sh /run/dump.sh`,
+    script: `sleep 1; exec systemd-run --user --scope sh -c '${WORK} & ${GOES_ON}'`,
   },
   "the system's task": { script: `${AS_WORKER} ${IN_USERS_SCOPE}` },
 }))
@@ -218,6 +240,18 @@ const SPARED: Record<string, Scene> = {
   "the login of a start whose exit code is accepted": {
     script: `${LOGIN} & ${GOES_ON}; exit 2`,
     lines: "RemainAfterExit=yes\nSuccessExitStatus=1 2",
+    end: GO,
+  },
+  "the login of a start that systemd has forgotten": {
+    lines: `RemainAfterExit=yes\nExecStartPre=-true\nExecStart=su - -c '${WORK} & sleep 0.1'`,
+    job: `systemctl start dump; systemctl daemon-reload; ${GOES_ON}`,
+    end: GO,
+  },
+  "the login of a good reload that systemd has forgotten": {
+    script: `${LOGIN} & ${GOES_ON}`,
+    lines: RELOADS,
+    before: "systemctl start dump",
+    job: "systemctl reload dump; systemctl daemon-reload",
     end: GO,
   },
   "Podman's name server": {

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { setTimeout as wait } from "node:timers/promises";
 import { PERL_CGROUPS, PERL_PAUSES } from "../../../services/agents/perl.ts";
 import { endJob, install, startJob, WORK, works } from "./job.ts";
-import { has, machine, until } from "./machine.ts";
+import { has, machine, startUserManager, until } from "./machine.ts";
 import { hasLogind } from "./members.ts";
 
 for (const call of [`systemd-run --wait ${WORK}`, `systemd-run -qP -u named ${WORK}`, "systemctl start task"])
@@ -189,27 +189,30 @@ for (const when of ["never answers", "stops answering"])
     await until("the end of its unit", async () => !(await has("/run/systemd/transient/waiter.service")));
   });
 
-test("G13: a task that two guards have paused goes on only when both let it", async (t) => {
-  const guard = (name: string) =>
-    `${PERL_CGROUPS}${PERL_PAUSES} pause(@ARGV); put('/run/${name}.has', 1);
-    select(undef, undef, undef, 0.05) until -e '/run/${name}.lets'; resume(@ARGV); put('/run/${name}.done', 1);`;
-  await install("task", "oneshot");
-  await machine.run(["systemctl", "start", "--no-block", "task"]);
-  t.after(() => machine.run(["systemctl", "stop", "task"]));
-  await until("the work", works);
-  const pid = (await machine.run(["pgrep", "-fx", WORK])).trim();
-  for (const name of ["first", "second"]) {
-    machine.spawn(["perl", "-e", guard(name), pid]);
-    await until("its pause", () => has(`/run/${name}.has`));
-  }
-  const states = [];
-  for (const name of ["first", "second"]) {
-    await machine.write(`/run/${name}.lets`, "");
-    await until("its word", () => has(`/run/${name}.done`));
-    states.push((await machine.run(["ps", "-o", "state=", pid])).trim() === "T");
-  }
-  assert.deepEqual(states, [true, false]);
-});
+for (const user of ["root", "worker"])
+  test(`G13: a task of ${user} that two guards have paused goes on only when both let it`, async (t) => {
+    if (user !== "root" && !(await startUserManager(t, user))) return;
+    const file = (guard: number, step: string) => `/tmp/${user}${guard}.${step}`;
+    const script = (guard: number) =>
+      `${PERL_CGROUPS}${PERL_PAUSES} pause(@ARGV); put('${file(guard, "has")}', 1);
+      select(undef, undef, undef, 0.05) until -e '${file(guard, "lets")}';
+      resume(@ARGV); put('${file(guard, "done")}', 1);`;
+    await machine.run(["sh", "-c", `systemd-run -G -u paused --uid=${user} ${WORK}`]);
+    t.after(() => machine.run(["systemctl", "stop", "paused"]));
+    await until("the work", works);
+    const pid = (await machine.run(["pgrep", "-fx", WORK])).trim();
+    for (const [guard, owner] of ["root", user].entries()) {
+      machine.spawn(["runuser", "-u", owner, "--", "perl", "-e", script(guard), pid]);
+      await until("its pause", () => has(file(guard, "has")));
+    }
+    const states = [];
+    for (const guard of [0, 1]) {
+      await machine.write(file(guard, "lets"), "");
+      await until("its word", () => has(file(guard, "done")));
+      states.push((await machine.run(["ps", "-o", "state=", pid])).trim() === "T");
+    }
+    assert.deepEqual(states, [true, false]);
+  });
 
 test("G13: a server's ExecStartPre= ends with the lease, and may finish while that lasts", async () => {
   const unit = (step: string) => `[Service]\nExecStartPre=${step}\nExecStart=sleep 1000\n`;
