@@ -5,7 +5,7 @@ import { spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, writeFileSync } from "node:fs";
 import { basename } from "node:path";
-import { test } from "node:test";
+import { beforeEach, test } from "node:test";
 import { lacksMount } from "../../consensus/ledger/knowndisks.ts";
 import type { DiskIdentity } from "../../consensus/ledger/types.ts";
 import { cgroupMount } from "../../services/agents/cgroup.ts";
@@ -18,6 +18,7 @@ import { canReach, pathOf } from "../../services/agents/storage/signatures.ts";
 import { folder, isMounted, node, outsider, resource, runner, sh, start, stop, warning } from "./bench.ts";
 import {
   attach,
+  emptyEarlierDisks,
   identityIn,
   isContainer,
   memberOn,
@@ -28,6 +29,8 @@ import {
   withId,
   writeTable,
 } from "./loops.ts";
+
+beforeEach(emptyEarlierDisks);
 
 const run: RunProgram = async ([program = "", ...words]) => {
   const { status, stdout } = spawnSync(program, words, { encoding: "utf8" });

@@ -19,6 +19,15 @@ export async function attach(file: string): Promise<string> {
   return loops.at(-1)!;
 }
 
+let emptied = 0;
+/** A probe reads each device that has a size, and has 5 s for all of them. */
+export async function emptyEarlierDisks(): Promise<void> {
+  const earlier = loops.slice(emptied).join(" ");
+  emptied = loops.length;
+  await sh(`for each in ${earlier}; do file=$(losetup -nO BACK-FILE $each)
+[ ! -f "$file" ] || { : >"$file"; losetup -c $each; }; done`);
+}
+
 export async function newDisk(name: string): Promise<string> {
   await sh(`truncate -s 16M ${name}.img; mkfs.ext4 -q ${name}.img`);
   return attach(`${name}.img`);
