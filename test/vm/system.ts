@@ -191,6 +191,8 @@ async function furnish(tree: string): Promise<void> {
   }
   mkdirSync(dirname(join(tree, process.execPath)), { recursive: true });
   copyFileSync(process.execPath, join(tree, process.execPath));
+  // The machines' PATH has only the folders of Debian's packages.
+  if (!existsSync(join(tree, "usr/bin/node"))) symlinkSync(process.execPath, join(tree, "usr/bin/node"));
   for (const [, library = ""] of (await run(["ldd", process.execPath])).matchAll(/=> (\/\S+)/g)) {
     if (existsSync(join(tree, library))) continue;
     mkdirSync(dirname(join(tree, library)), { recursive: true });
