@@ -150,8 +150,7 @@ sub is_called {
 }
 # The result of the reload during which that scope has begun. LogLevelMax= may hide its start, or its result too.
 sub result_of_reload {
-  my ($manager, $run, $scope, $is_sure) = @_;
-  my ($began_at) = map { $_->{InactiveExitTimestampMonotonic} } states_of(split(' ', $scope)) or return '';
+  my ($manager, $run, $began_at, $is_sure) = @_;
   my @question = (qw(--boot -n1000 -oexport --output-fields=JOB_RESULT), field_of($manager, "INVOCATION_ID=$run"));
   my $text = ask_by('journalctl', $manager, @question, 'JOB_TYPE=reload');
   my @entries = map { +{ /^(\w+)=(.*)/mg } } split(/\n\n/, $text);
@@ -166,15 +165,20 @@ $STEP_IN{reload} = 'Reload';
 # systemd forgets a command's pid and result at the next run and at daemon-reload. Its words and the scout still tell
 # the step. A failure that the unit ignores leaves no trace, so it is assumed.
 sub may_have_failed {
-  my ($manager, $run, $scope, @steps) = @_;
+  my ($manager, $state, $run, $scope, @steps) = @_;
+  my ($began_at) = map { $_->{InactiveExitTimestampMonotonic} } states_of(split(' ', $scope));
   my $command = $opener_of{$scope}{command};
   my ($seen, $words) = ($STEP_IN{$step_of_command{$command}}, $words_of_command{$command});
   @steps = grep { $_->{name} eq $seen } @steps if $seen;
   my @fitting = grep { $words =~ /(^|[ \/])\Q$_->{words}\E $/ } @steps;
   @fitting = $seen ? @steps : grep { index(" $words", " $_->{path} ") >= 0 } @steps if !@fitting;
-  return 1 if grep { $_->{name} =~ /Condition|Pre/ || $_->{is_ignored} } @fitting;
   my $is_reload = @fitting && !grep { $_->{name} ne 'Reload' } @fitting;
-  my $result = result_of_reload($manager, $run, $scope, $is_reload);
+  my $result = $began_at && result_of_reload($manager, $run, $began_at, $is_reload);
+  my ($from, $up_at) = @$state{qw(InactiveExitTimestampMonotonic ActiveEnterTimestampMonotonic)};
+  my $was_up = $state->{InvocationID} eq $run && $from <= $up_at && $up_at < $began_at;
+  # A command that has become another program may be any step of its time.
+  @fitting = grep { $result ? $_->{name} eq 'Reload' : $_->{name} ne 'Reload' && !$was_up } @steps if !@fitting;
+  return 1 if grep { $_->{name} =~ /Condition|Pre/ || $_->{is_ignored} } @fitting;
   return $result ? $result ne 'done' : $is_reload;
 }
 # systemd itself lets a preparation leave no process. Any other command may, unless it has failed or was cut short.
@@ -189,7 +193,7 @@ sub may_leave_nothing {
   $_->{is_servers} = $_->{name} eq 'StartPost' && $state->{Type} ne 'oneshot' for @steps;
   $_->{is_ignored} = 0 for grep { $_->{is_servers} } @steps;
   my ($step) = grep { $_->{pid} == $opener_of{$scope}{command} } @steps;
-  return may_have_failed($manager, $run, $scope, @steps) if !$step;
+  return may_have_failed($manager, $state, $run, $scope, @steps) if !$step;
   return 0 if $step->{is_servers};
   # A reload that has timed out has no status. 124 is that of timeout, and the others are a shell's for a signal.
   my ($status) = $step->{result} =~ /^exited ; status=(\d+)/ or return 1;

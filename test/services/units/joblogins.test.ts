@@ -150,6 +150,19 @@ const ENDED: Record<string, Scene> = {
     job: `systemctl start dump; systemctl daemon-reload; ${STOP}; ${GOES_ON}`,
     end: GO,
   },
+  "a forgotten preparation that has become its su": {
+    script: `exec su - -c '${WORK} & sleep 0.1'`,
+    lines: "Type=simple\nExecStartPre=sh /run/dump.sh\nExecStart=sleep 99",
+    job: `systemctl start dump; systemctl daemon-reload; ${GOES_ON}`,
+    end: GO,
+  },
+  "a forgotten reload that has become its su, and whose failure is ignored": {
+    script: `exec su - -c '${WORK} & sleep 0.1; exit 124'`,
+    lines: RELOADS.replace("Reload=", "Reload=-"),
+    before: "systemctl start dump",
+    job: `systemctl reload dump; systemctl daemon-reload; ${GOES_ON}`,
+    end: GO,
+  },
   "an ignored failure that systemd has forgotten": {
     script: `${LOGIN} & ${GOES_ON}; kill $!; wait; exit 124`,
     lines: "RemainAfterExit=yes\nExecStart=true\nExecStartPost=-sh /run/dump.sh",
