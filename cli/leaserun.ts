@@ -22,6 +22,7 @@ import { startJob } from "./job/job.ts";
 import { type Refusals, unitsLeftBy } from "./job/leftunits.ts";
 import { securePodman } from "./job/podman.ts";
 import { stopOfUnit } from "./job/scope.ts";
+import { describeMissingLock } from "./job/units.ts";
 import { ABSENCE_MS, lookAtLease } from "./leasewatch.ts";
 import { EXIT } from "./output.ts";
 
@@ -298,6 +299,7 @@ export async function supervise(
     },
     onPodman: (...found) => void securePodman(containers!, ...found).then(warn),
     onUnit: (report) => {
+      if (units.size === 0) warn(describeMissingLock());
       noteUnit(report);
       expectServer();
     },

@@ -1,7 +1,22 @@
 /** The units whose end a job awaits, as by `systemd-run --wait`. They are no descendants, so they end apart (G13). */
+import { closeSync, constants, openSync } from "node:fs";
 import { FLAGS, HAS_VALUE, WAITS } from "../../services/agents/delegation/runneroptions.ts";
 import { PERL_ENDING } from "../../services/agents/delegation/unitending.ts";
 import { DOOMED } from "../../services/agents/delegation/unitsatwork.ts";
+import { GUARDS_LOCK } from "../../services/agents/perl.ts";
+
+/** Without that file, a guard cannot tell the others which tasks it has paused. */
+export function describeMissingLock(): string | null {
+  try {
+    if (process.getuid?.() === 0) closeSync(openSync(GUARDS_LOCK, constants.O_CREAT, 0o600));
+    return null;
+  } catch {
+    return (
+      `${GUARDS_LOCK} cannot be made, so jobs that lose their leases together may wake each other's tasks; ` +
+      `have tmpfiles.d make it, by the line: f ${GUARDS_LOCK} 0600`
+    );
+  }
+}
 
 const OTHER_MACHINE = /^(--(host|machine|capsule)\b|-[HMC])/;
 /** The verbs of systemctl that wait for a start. */

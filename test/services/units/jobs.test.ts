@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout as wait } from "node:timers/promises";
-import { PERL_CGROUPS, PERL_PAUSES } from "../../../services/agents/perl.ts";
+import { GUARDS_LOCK, PERL_CGROUPS, PERL_PAUSES } from "../../../services/agents/perl.ts";
 import { endJob, install, startJob, WORK, works } from "./job.ts";
 import { has, machine, startUserManager, until } from "./machine.ts";
 import { hasLogind } from "./members.ts";
@@ -187,6 +187,17 @@ for (const when of ["never answers", "stops answering"])
     }
     await until("the work's end", async () => !(await works()));
     await until("the end of its unit", async () => !(await has("/run/systemd/transient/waiter.service")));
+  });
+
+for (const hasLock of [true, false])
+  test(`a job in a hardened unit ${hasLock ? "uses" : "says that it lacks"} the lock of the guards`, async () => {
+    await install("dump", "oneshot");
+    const lock = hasLock ? `: >>${GUARDS_LOCK}` : `rm -f ${GUARDS_LOCK}`;
+    await machine.run(["sh", "-c", `systemctl daemon-reload; : >/run/told; ${lock}`]);
+    await startJob("systemctl start dump", ["-pProtectSystem=strict", "-pReadWritePaths=/run/told"]);
+    await endJob("USR2");
+    assert.equal(await works(), false);
+    assert.equal((await machine.run(["cat", "/run/told"])).includes("cannot be made"), !hasLock);
   });
 
 for (const user of ["root", "worker"])
