@@ -1,7 +1,9 @@
-/** Explains to the operator why a disk is not certified (R13). */
+/** Explains to the operator why a disk is not certified (R13), or has lost writes (X10). */
 import type { NodeId } from "../../consensus/core/types.ts";
 import type { DiskStatus } from "../../consensus/diskcertification.ts";
 import { heardOf } from "../../consensus/sessions/liveness.ts";
+import { lostWritesAt } from "../../services/agents/storage/parts.ts";
+import { mountsIn } from "../../services/nestedmounts.ts";
 import type { NodeParts } from "../parts.ts";
 
 const wipeAdvice = (self: NodeId): string =>
@@ -94,7 +96,12 @@ export function diskWarnings(parts: NodeParts): string[] {
         ]
       : [];
   });
-  return own === null ? others : [own, ...others];
+  const lost = lostWritesAt(() =>
+    mountsIn(replica.ledger.document)
+      .filter(({ group }) => replica.ledger.leases.get(group)?.holder?.node === self)
+      .map(({ at }) => at),
+  );
+  return [...(own === null ? [] : [own]), ...lost, ...others];
 }
 
 /** A node's disk as it is seen here; empty when the node is not heard. */

@@ -45,15 +45,22 @@ export function knownDisk(source: string): Disk | null {
   return { path, number: numberOf(found.rdev) };
 }
 
+/** A Btrfs that this kernel has mounted: its folder in /sys, and the numbers of its devices. */
+export function btrfsOf({ source, type }: Mount): { folder: string; devices: string[] } | undefined {
+  const named = type === "btrfs" ? knownDisk(source)?.number : undefined;
+  return (named === undefined ? [] : namesIn("/sys/fs/btrfs"))
+    .map((uuid) => `/sys/fs/btrfs/${uuid}`)
+    .map((folder) => ({
+      folder,
+      devices: namesIn(`${folder}/devices`).map((name) => textOf(`${folder}/devices/${name}/dev`)),
+    }))
+    .find(({ devices }) => devices.includes(named!));
+}
+
 /** Btrfs gives its mounts numbers of their own, and names only one of its devices. */
-export function devicesOf({ number, source, type }: Mount): string[] {
-  const named = knownDisk(source)?.number;
-  if (type !== "btrfs" || named === undefined) return number.startsWith("0:") && named ? [named] : [number];
-  const all = namesIn("/sys/fs/btrfs").map((uuid) => {
-    const folder = `/sys/fs/btrfs/${uuid}/devices`;
-    return namesIn(folder).map((name) => textOf(`${folder}/${name}/dev`));
-  });
-  return all.find((devices) => devices.includes(named)) ?? [named];
+export function devicesOf(mount: Mount): string[] {
+  const named = mount.number.startsWith("0:") && knownDisk(mount.source)?.number;
+  return btrfsOf(mount)?.devices ?? [named || mount.number];
 }
 
 export const isOf = (disk: Disk, mount: Mount): boolean =>

@@ -211,7 +211,8 @@ export async function inspect(
   ]);
   const { parts, ambiguity, ...further } = ofParts;
   const log = journal && journalOf(ofParts, options);
-  if (!sought.some((each) => isAnother(each, found) || lacksMount(found, each))) noteJournal(found, journal);
+  const isMeant = !sought.some((each) => isAnother(each, found) || lacksMount(found, each));
+  const unreserved = isMeant ? noteJournal(found, journal) : null;
   const name = mountedNameOf(resource);
   const missing = !isMounted && !ambiguity && (await missingPartOf(signature, disk, ofParts, options, run));
   const whole = log ? await withJournal(found, log, run) : found;
@@ -226,6 +227,7 @@ export async function inspect(
       ofName ??
       ambiguity ??
       lag ??
+      unreserved ??
       (isUnread ? `the age of ${log}, the journal of ${name}, cannot be read; see dmesg` : null) ??
       (deviceCount > 1 && hidesMounts("btrfs") ? `${name} ${HIDDEN_DEVICES}` : null),
   };

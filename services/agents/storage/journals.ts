@@ -1,9 +1,9 @@
 /** External journals and logs. Linux replays any device that has the UUID of an ext4's, however old (X10). */
 import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { basename, dirname } from "node:path";
+import { messageOf } from "../../../errors.ts";
 import type { DiskIdentity } from "../../disknames.ts";
 import type { RunProgram } from "../resources/agent.ts";
-import { attempt } from "../tags.ts";
 import { DIRECT_READ, SECTOR_MAX } from "./directread.ts";
 import { knownDisk } from "./disks.ts";
 import { JOURNAL_NOTE } from "./keeperscript.ts";
@@ -48,14 +48,20 @@ export function mayHaveExternalJournal({ type, source }: Mount): boolean {
   return !!name && journals.length > 0 && !journals.some((each) => each.startsWith(`${basename(name)}-`));
 }
 
-/** A keeper reads the superblock only once, because a path may hang later. So each probe tells it of a change (X11). */
-export function noteJournal({ fileSystem }: DiskIdentity, journal = ""): void {
+/**
+ * A keeper reads the superblock only once, because a path may hang later. So each probe tells it of a change (X11).
+ * Returns why it could not.
+ */
+export function noteJournal({ fileSystem }: DiskIdentity, journal = ""): string | null {
   const [type = "", uuid = ""] = fileSystem.split(" ");
   const note = JOURNAL_NOTE + uuid;
-  if (!/^ext[234]$/.test(type) || !/^[\w-]+$/.test(uuid) || textOf(note).trim() === journal) return;
-  attempt(() => {
+  if (!/^ext[234]$/.test(type) || !/^[\w-]+$/.test(uuid) || textOf(note).trim() === journal) return null;
+  try {
     mkdirSync(dirname(note), { recursive: true, mode: 0o700 });
     writeFileSync(`${note}.${process.pid}`, `${journal}\n`);
     renameSync(`${note}.${process.pid}`, note);
-  }, undefined);
+    return null;
+  } catch (error) {
+    return `its journal cannot be reserved (${messageOf(error)}); make room in ${dirname(note)}`;
+  }
 }

@@ -1,12 +1,11 @@
 /** The further devices of a file system. Its name fixes none of them, so a snapshot could stand in for one (X10). */
-import { basename } from "node:path";
 import { type DiskIdentity, FIXED_NAME, isWorldwide } from "../../disknames.ts";
 import type { Resource } from "../../port.ts";
 import type { Operation } from "../resources/agent.ts";
-import { type Disk, knownDisk } from "./disks.ts";
-import { namesIn, realPathOf } from "./kernelfiles.ts";
+import { btrfsOf, type Disk, knownDisk } from "./disks.ts";
+import { namesIn } from "./kernelfiles.ts";
 import { attribute, devicesWithin, type Extent, extentOf, extentOfMedium, mediumOf } from "./media.ts";
-import type { Mount } from "./mounts.ts";
+import { listMounts, type Mount, mountsToward } from "./mounts.ts";
 import { areApart, devicesBeside } from "./signatures.ts";
 import { nameUsers } from "./users.ts";
 import { lateWritesTo, writersOf } from "./writers.ts";
@@ -23,19 +22,24 @@ export function mountedPartsOf(fileSystem: string): string[] {
 export const LAG_CURE = 'see "A device of a Btrfs that has been away" in storage.md';
 
 /** About a device that has been away. Btrfs levels its generation at the next commit, but keeps these counts. */
-export function describeLostWrites({ type, source, at }: Mount): string | null {
-  const name = type === "btrfs" && basename(realPathOf(`/sys/dev/block/${knownDisk(source)?.number}`) ?? "");
-  const pool =
-    name && namesIn("/sys/fs/btrfs").find((id) => namesIn(`/sys/fs/btrfs/${id}/devices`).includes(name));
-  const folder = `/sys/fs/btrfs/${pool}/devinfo`;
+export function describeLostWrites(mount: Mount): string | null {
+  const pool = btrfsOf(mount);
+  const folder = `${pool?.folder}/devinfo`;
   const ids = pool ? namesIn(folder) : [];
   const failed = ids.filter((id) =>
     /^(write|flush)_errs [1-9]/m.test(attribute(`${folder}/${id}/error_stats`)),
   );
   return ids.length < 2 || failed.length === 0
     ? null
-    : `device ${failed.join(" and ")} of the Btrfs at ${at} has missed writes, so files without checksums may show ` +
-        `old data; ${LAG_CURE}`;
+    : `device ${failed.join(" and ")} of the Btrfs at ${mount.at} has missed writes, ` +
+        `so files without checksums may show old data; ${LAG_CURE}`;
+}
+
+/** The same for the mounts at those folders. Most machines have no Btrfs, and their mounts are not listed. */
+export function lostWritesAt(folders: () => readonly string[]): string[] {
+  const mounts = namesIn("/sys/fs/btrfs").some((name) => name !== "features") ? listMounts() : [];
+  const own = mounts.length === 0 ? [] : folders().flatMap((at) => mountsToward(at, mounts).slice(-1));
+  return [...new Set(own.flatMap((mount) => describeLostWrites(mount) ?? []))];
 }
 
 export const isBtrfs = (fileSystem: string): boolean => fileSystem.startsWith("btrfs ");
