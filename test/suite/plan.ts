@@ -140,7 +140,7 @@ export const IN_TURN = [
   ),
 ];
 
-export const TURNS = 4;
+export const TURNS = 8;
 
 /** Those that wait for another turn. */
 export const outOfTurn = (turn: number): string[] => IN_TURN.filter((_, i) => i % TURNS !== turn % TURNS);
