@@ -2,8 +2,7 @@
 import type { NodeId } from "../../consensus/core/types.ts";
 import type { DiskStatus } from "../../consensus/diskcertification.ts";
 import { heardOf } from "../../consensus/sessions/liveness.ts";
-import { lostWritesAt } from "../../services/agents/storage/parts.ts";
-import { mountsIn } from "../../services/nestedmounts.ts";
+import { describeLostWrites } from "../../services/agents/storage/parts.ts";
 import type { NodeParts } from "../parts.ts";
 
 const wipeAdvice = (self: NodeId): string =>
@@ -96,11 +95,9 @@ export function diskWarnings(parts: NodeParts): string[] {
         ]
       : [];
   });
-  const lost = lostWritesAt(() =>
-    mountsIn(replica.ledger.document)
-      .filter(({ group }) => replica.ledger.leases.get(group)?.holder?.node === self)
-      .map(({ at }) => at),
-  );
+  const lost = [...replica.ledger.leases.values()]
+    .flatMap(({ state, holder, disks = [] }) => (state === "held" && holder?.node === self ? disks : []))
+    .flatMap(({ fileSystem, name }) => describeLostWrites(fileSystem, name) ?? []);
   return [...(own === null ? [] : [own]), ...lost, ...others];
 }
 

@@ -14,7 +14,7 @@ import { knownDisk } from "../../services/agents/storage/disks.ts";
 import { ambiguityOf, identityOf, inspect } from "../../services/agents/storage/identity.ts";
 import { listMounts } from "../../services/agents/storage/mounts.ts";
 import { diskOf, NamedMounts } from "../../services/agents/storage/namedmounts.ts";
-import { lostWritesAt } from "../../services/agents/storage/parts.ts";
+import { describeLostWrites } from "../../services/agents/storage/parts.ts";
 import { canReach, pathOf } from "../../services/agents/storage/signatures.ts";
 import { folder, isMounted, node, outsider, resource, runner, sh, start, stop, warning } from "./bench.ts";
 import {
@@ -161,10 +161,10 @@ test("X10: so is one that has returned during the mount", { skip: noBtrfs }, asy
   if (!/write_io_errs +[1-9]/.test(await sh("btrfs device stats away.data")))
     return t.skip("this folder's file system lets an open file be written all the same");
   assert.match(await warning(/has missed writes/), /device 2 of the Btrfs/);
-  const inStatus = () => lostWritesAt(() => [member.parameters.at!]);
-  assert.match(inStatus().join(), /^device 2 of the Btrfs/);
+  const { fileSystem } = await identityIn(member);
+  assert.match(describeLostWrites(fileSystem, "data") ?? "", /^device 2 of the Btrfs data/);
   await sh("btrfs device stats -z away.data");
-  assert.deepEqual(inStatus(), []);
+  assert.equal(describeLostWrites(fileSystem, "data"), null);
 });
 
 test("X10: so is any other device of a Btrfs that lags", { skip: noBtrfs }, async () => {

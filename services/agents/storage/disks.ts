@@ -45,16 +45,14 @@ export function knownDisk(source: string): Disk | null {
   return { path, number: numberOf(found.rdev) };
 }
 
-/** A Btrfs that this kernel has mounted: its folder in /sys, and the numbers of its devices. */
-export function btrfsOf({ source, type }: Mount): { folder: string; devices: string[] } | undefined {
+/** The UUID of a Btrfs that this kernel has mounted, and the numbers of its devices. */
+export function btrfsOf({ source, type }: Mount): { uuid: string; devices: string[] } | undefined {
   const named = type === "btrfs" ? knownDisk(source)?.number : undefined;
-  return (named === undefined ? [] : namesIn("/sys/fs/btrfs"))
-    .map((uuid) => `/sys/fs/btrfs/${uuid}`)
-    .map((folder) => ({
-      folder,
-      devices: namesIn(`${folder}/devices`).map((name) => textOf(`${folder}/devices/${name}/dev`)),
-    }))
-    .find(({ devices }) => devices.includes(named!));
+  const all = (named === undefined ? [] : namesIn("/sys/fs/btrfs")).map((uuid) => {
+    const folder = `/sys/fs/btrfs/${uuid}/devices`;
+    return { uuid, devices: namesIn(folder).map((name) => textOf(`${folder}/${name}/dev`)) };
+  });
+  return all.find(({ devices }) => devices.includes(named!));
 }
 
 /** Btrfs gives its mounts numbers of their own, and names only one of its devices. */

@@ -15,7 +15,7 @@ import {
 import { isShuttingDown } from "../systemctl.ts";
 import { ruleOutOtherMounts } from "./bootmounts.ts";
 import { DIRECT_READ } from "./directread.ts";
-import { findSource, isNameOfContent, isOf, knownDisk, mountPointOf, namesDisk } from "./disks.ts";
+import { btrfsOf, findSource, isNameOfContent, isOf, knownDisk, mountPointOf, namesDisk } from "./disks.ts";
 import {
   formerDisks,
   hasMeantDisk,
@@ -239,7 +239,8 @@ async function examine(resource: Resource, place: Place, operation: Operation): 
   else if (isDisk && notedMount(operation) === undefined && !showsWhatIsAsked(resource, mount))
     return failed(`the folder ${mount.root} of ${subject} is mounted at ${at}; unmount it`);
   if (isWronglyReadOnly(resource, mount)) return failed(`${at} has become read-only; see dmesg`);
-  const loss = describeLostWrites(mount);
+  const pool = btrfsOf(mount);
+  const loss = pool ? describeLostWrites(`btrfs ${pool.uuid}`, subject) : null;
   if (loss !== null && !warned.has(`${mount.id} ${loss}`)) operation.warn(loss);
   if (loss !== null) warned.add(`${mount.id} ${loss}`);
   const file = monitor.depth >= WRITING_DEPTH && !isForReading(resource) ? ".leasehold-monitor" : "";
