@@ -307,7 +307,9 @@ export async function supervise(
     onCancelled: sayCancelled,
     onScope: (unit) => {
       if (stoppedBy === null && !lease.signal.aborted && !leftovers?.includes(unit))
-        warn(`${unit} is ended with the job, because a task, a preparation or a failed command has left it`);
+        warn(
+          `${unit} is ended with the job, because a task, a preparation or a failed command may have left it`,
+        );
     },
     onRestarted: (id) => warn(describeRestarted(id)),
     onUnguarded: (program) => warn(describeGuest(program)),

@@ -30,6 +30,8 @@ sub note_opener {
     $opener->{command} ||= $command;
     $words_of_command{$command} ||= get("/proc/$command/cmdline") =~ tr/\0/ /r if $command;
     $opener->{run} ||= $run;
+    # A server's own processes lack that variable.
+    $opener->{is_of_step} ||= $words_of_command{$command} || variable_of($pid, 'MAINPID');
     next if $unit_of_run{$run} !~ /\.service$/;
     $is_triggered{$run} = 1 if variable_of($pid, 'TRIGGER_UNIT');
     return $run;
@@ -150,7 +152,7 @@ sub is_called {
 }
 # The result of the reload during which that scope has begun. LogLevelMax= may hide its start, or its result too.
 sub result_of_reload {
-  my ($manager, $run, $began_at, $is_sure) = @_;
+  my ($manager, $run, $began_at) = @_;
   my @question = (qw(--boot -n1000 -oexport --output-fields=JOB_RESULT), field_of($manager, "INVOCATION_ID=$run"));
   my $text = ask_by('journalctl', $manager, @question, 'JOB_TYPE=reload');
   my @entries = map { +{ /^(\w+)=(.*)/mg } } split(/\n\n/, $text);
@@ -158,33 +160,44 @@ sub result_of_reload {
     or return '';
   # The journal may have read the start late.
   my $start = $end && !$entries[$end - 1]{JOB_RESULT} && $entries[$end - 1]{__MONOTONIC_TIMESTAMP};
-  return $is_sure || $start && $start < $began_at + 100000 ? $entries[$end]{JOB_RESULT} : '';
+  return $start < $began_at + 100000 ? $entries[$end]{JOB_RESULT} : '';
 }
 my %STEP_IN = (condition => 'Condition', 'start-pre' => 'StartPre', start => 'Start', 'start-post' => 'StartPost');
 $STEP_IN{reload} = 'Reload';
-# systemd forgets a command's pid and result at the next run and at daemon-reload. Its words and the scout still tell
-# the step. A failure that the unit ignores leaves no trace, so it is assumed.
+my $OPENS_NONE = qr{^(/usr)?(/bin/)?(mkdir|rmdir|rm|touch|install|chown|chgrp|chmod|ln|cp|mv|test|true|sleep|kill)$};
+# systemd shows variables by name. An interpreter adds words in front, and a wrapper such as "sh -c" drops some.
+sub fits {
+  my ($words, $written) = map { tr/'"//dr =~ s/ *\z/ /r } @_;
+  my $form = join('.*', map { quotemeta } split(/ ?\$\{?\w+\}?/, $written, -1));
+  return $words =~ /(^|[ \/])$form\z/s || $written =~ /[ \/]\Q$words\E\z/;
+}
+# The steps that a command may have been: by the scout, by its words, or else by its time. It may have become su.
+sub steps_of {
+  my ($command, $was_up, @steps) = @_;
+  my ($seen, $words) = ($STEP_IN{$step_of_command{$command}}, $words_of_command{$command});
+  @steps = grep { $_->{path} !~ $OPENS_NONE && (!$seen || $_->{name} eq $seen) } @steps;
+  my @fitting = grep { $words && fits($words, $_->{words}) } @steps;
+  return @fitting ? @fitting : grep { $seen || !defined $was_up || $was_up == ($_->{name} eq 'Reload') } @steps;
+}
+# systemd forgets a command's pid and result at the next run and at daemon-reload. A failure that the unit ignores
+# leaves no trace, so it is assumed.
 sub may_have_failed {
   my ($manager, $state, $run, $scope, @steps) = @_;
+  return 0 if grep { $_ == $state->{MainPID} } processes_of_scope($scope);
   my ($began_at) = map { $_->{InactiveExitTimestampMonotonic} } states_of(split(' ', $scope));
-  my $command = $opener_of{$scope}{command};
-  my ($seen, $words) = ($STEP_IN{$step_of_command{$command}}, $words_of_command{$command});
-  @steps = grep { $_->{name} eq $seen } @steps if $seen;
-  my @fitting = grep { $words =~ /(^|[ \/])\Q$_->{words}\E $/ } @steps;
-  @fitting = $seen ? @steps : grep { index(" $words", " $_->{path} ") >= 0 } @steps if !@fitting;
-  my $is_reload = @fitting && !grep { $_->{name} ne 'Reload' } @fitting;
-  my $result = $began_at && result_of_reload($manager, $run, $began_at, $is_reload);
   my ($from, $up_at) = @$state{qw(InactiveExitTimestampMonotonic ActiveEnterTimestampMonotonic)};
-  my $was_up = $state->{InvocationID} eq $run && $from <= $up_at && $up_at < $began_at;
-  # A command that has become another program may be any step of its time.
-  @fitting = grep { $result ? $_->{name} eq 'Reload' : $_->{name} ne 'Reload' && !$was_up } @steps if !@fitting;
-  return 1 if grep { $_->{name} =~ /Condition|Pre/ || $_->{is_ignored} } @fitting;
-  return $result ? $result ne 'done' : $is_reload;
+  my $was_up = $state->{InvocationID} eq $run && $began_at ? $from <= $up_at && $up_at < $began_at : undef;
+  @steps = steps_of($opener_of{$scope}{command}, $was_up, @steps);
+  my $may_reload = grep { $_->{name} eq 'Reload' } @steps;
+  my $result = $may_reload && result_of_reload($manager, $run, $began_at);
+  return 0 if $was_up && !$result && !$opener_of{$scope}{is_of_step};
+  return $may_reload && $result ne 'done' || scalar grep { $_->{name} =~ /Condition|Pre/ || $_->{is_ignored} } @steps;
 }
 # systemd itself lets a preparation leave no process. Any other command may, unless it has failed or was cut short.
 sub may_leave_nothing {
   my ($manager, $state, $run, $scope) = @_;
-  my $names = 'ExecCondition,ExecStartPre,ExecStart,ExecStartPost,ExecReload,SuccessExitStatus';
+  my $names = 'ExecCondition,ExecStartPre,ExecStart,ExecStartPost,ExecReload,SuccessExitStatus'
+    . ',ExecMainCode,ExecMainStatus';
   my ($text, @steps) = ask_systemd($manager, 'show', "-p$names", '--', $state->{Id});
   my $form = qr/^Exec(\w+)=\{ path=(.*?) ; argv\[\]=(.*?) ; ignore_errors=(\w+) .*?; pid=(\d+) ; code=([^}]*)/ms;
   push(@steps, { name => $1, path => $2, words => $3, is_ignored => $4 eq 'yes', pid => $5, result => $6 })
@@ -193,6 +206,11 @@ sub may_leave_nothing {
   $_->{is_servers} = $_->{name} eq 'StartPost' && $state->{Type} ne 'oneshot' for @steps;
   $_->{is_ignored} = 0 for grep { $_->{is_servers} } @steps;
   my ($step) = grep { $_->{pid} == $opener_of{$scope}{command} } @steps;
+  # It does keep the result of a task's last command.
+  if (!$step && $state->{ExecMainPID} == $opener_of{$scope}{command} && $text =~ /^ExecMainCode=1$/m) {
+    ($step) = grep { $_->{name} eq 'Start' } reverse(@steps);
+    $step->{result} = 'exited ; status=' . ($text =~ /^ExecMainStatus=(\d+)/m)[0] if $step;
+  }
   return may_have_failed($manager, $state, $run, $scope, @steps) if !$step;
   return 0 if $step->{is_servers};
   # A reload that has timed out has no status. 124 is that of timeout, and the others are a shell's for a signal.

@@ -8,6 +8,7 @@ import { hasLogind } from "./members.ts";
 const LOGIN = `su - -c '${WORK} | cat'`;
 const GOES_ON = "until [ -e /run/go ]; do sleep 0.1; done";
 const RELOADS = "Type=simple\nExecStart=sleep 99\nExecReload=sh /run/dump.sh";
+const FORKS = "Type=forking\nExecStart=sh /run/dump.sh";
 const [STOP, GO] = ["systemctl stop dump", ": >/run/go"];
 
 interface Scene {
@@ -163,6 +164,20 @@ const ENDED: Record<string, Scene> = {
     job: `systemctl reload dump; systemctl daemon-reload; ${GOES_ON}`,
     end: GO,
   },
+  "a failed reload that has become its su, and has logged only its end": {
+    script: `exec su - -c '${WORK} & exit 1'`,
+    lines: `${RELOADS}\nLogLevelMax=notice`,
+    before: "systemctl start dump",
+    job: `systemctl reload dump || systemctl restart dump; ${GOES_ON}`,
+    end: GO,
+  },
+  "such a reload that has logged nothing": {
+    script: `exec su - -c '${WORK} & exit 1'`,
+    lines: `${RELOADS}\nLogLevelMax=crit`,
+    before: "systemctl start dump",
+    job: `systemctl reload dump; systemctl daemon-reload; ${GOES_ON}`,
+    end: GO,
+  },
   "an ignored failure that systemd has forgotten": {
     script: `${LOGIN} & ${GOES_ON}; kill $!; wait; exit 124`,
     lines: "RemainAfterExit=yes\nExecStart=true\nExecStartPost=-sh /run/dump.sh",
@@ -257,6 +272,42 @@ const SPARED: Record<string, Scene> = {
   },
   "the login of a start that systemd has forgotten": {
     lines: `RemainAfterExit=yes\nExecStartPre=-true\nExecStart=su - -c '${WORK} & sleep 0.1'`,
+    job: `systemctl start dump; systemctl daemon-reload; ${GOES_ON}`,
+    end: GO,
+  },
+  "the login of a forgotten start whose exit code is ignored": {
+    lines: `RemainAfterExit=yes\nExecStart=-su - -c '${WORK} &'`,
+    job: `systemctl start dump; systemctl daemon-reload; ${GOES_ON}`,
+    end: GO,
+  },
+  "the login of a forgotten start that has become its su, after a mkdir": {
+    script: `exec su - -c '${WORK} &'`,
+    lines: `${FORKS}\nGuessMainPID=no\nRemainAfterExit=yes\nExecStartPre=/bin/mkdir -p /run/dump`,
+    job: `systemctl start dump; systemctl daemon-reload; ${GOES_ON}`,
+    end: GO,
+  },
+  ...Object.fromEntries(
+    Object.entries({
+      "a variable": `su - $WHO -c '${WORK} &'`,
+      "a wrapper": `sh -c "exec su - -c '${WORK} &'"`,
+    }).map(([what, command]) => [
+      `the login of a forgotten start with ${what}`,
+      {
+        lines: `Type=forking\nRemainAfterExit=yes\nEnvironment=WHO=root\nExecStartPre=id\nExecStart=${command}`,
+        job: `systemctl start dump; systemctl daemon-reload; ${GOES_ON}`,
+        end: GO,
+      },
+    ]),
+  ),
+  "the login that has the main process of such a start, after any preparation": {
+    script: `exec su - -c '${WORK} & echo $! >/run/dump.pid'`,
+    lines: `${FORKS}\nPIDFile=/run/dump.pid\nExecStartPre=sh -c :`,
+    job: `systemctl start dump; systemctl daemon-reload; ${GOES_ON}`,
+    end: GO,
+  },
+  "the login that a forgotten server opens for a worker": {
+    script: `(sleep 2; ${LOGIN}) &`,
+    lines: `${FORKS}\nExecStartPre=sh -c :\nExecReload=sh -c :`,
     job: `systemctl start dump; systemctl daemon-reload; ${GOES_ON}`,
     end: GO,
   },
