@@ -167,9 +167,11 @@ $STEP_IN{reload} = 'Reload';
 my $OPENS_NONE = qr{^(/usr)?(/bin/)?(mkdir|rmdir|rm|touch|install|chown|chgrp|chmod|ln|cp|mv|test|true|sleep|kill)$};
 # systemd shows variables by name. An interpreter adds words in front, and a wrapper such as "sh -c" drops some.
 sub fits {
-  my ($words, $written) = map { tr/'"//dr =~ s/ *\z/ /r } @_;
-  my $form = join('.*', map { quotemeta } split(/ ?\$\{?\w+\}?/, $written, -1));
-  return $words =~ /(^|[ \/])$form\z/s || $written =~ /[ \/]\Q$words\E\z/;
+  my ($words, @written) = ($_[0] =~ tr/'"//dr =~ s/ *\z/ /r, split(' ', $_[1] =~ tr/'"//dr));
+  return scalar grep {
+    my $form = join('.*', map { quotemeta } split(/ ?\$\{?\w+\}?/, "@written[$_ .. $#written] ", -1));
+    $written[$_] !~ /^\$/ && $words =~ ($_ ? qr{^(\S*/)?$form\z}s : qr{(^|[ /])$form\z}s);
+  } 0 .. $#written;
 }
 # The steps that a command may have been: by the scout, by its words, or else by its time. It may have become su.
 sub steps_of {
@@ -187,11 +189,14 @@ sub may_have_failed {
   my ($began_at) = map { $_->{InactiveExitTimestampMonotonic} } states_of(split(' ', $scope));
   my ($from, $up_at) = @$state{qw(InactiveExitTimestampMonotonic ActiveEnterTimestampMonotonic)};
   my $was_up = $state->{InvocationID} eq $run && $began_at ? $from <= $up_at && $up_at < $began_at : undef;
+  # Any other type has its ExecStart= as the main process, which systemd does not forget.
+  @steps = grep { $_->{name} ne 'Start' } @steps if defined $was_up && $state->{Type} !~ /forking|oneshot/;
   @steps = steps_of($opener_of{$scope}{command}, $was_up, @steps);
   my $may_reload = grep { $_->{name} eq 'Reload' } @steps;
   my $result = $may_reload && result_of_reload($manager, $run, $began_at);
   return 0 if $was_up && !$result && !$opener_of{$scope}{is_of_step};
-  return $may_reload && $result ne 'done' || scalar grep { $_->{name} =~ /Condition|Pre/ || $_->{is_ignored} } @steps;
+  return 1 if grep { $_->{name} =~ /Condition|Pre/ || $_->{hides_failure} } @steps;
+  return $may_reload && $result ne 'done';
 }
 # systemd itself lets a preparation leave no process. Any other command may, unless it has failed or was cut short.
 sub may_leave_nothing {
@@ -202,9 +207,10 @@ sub may_leave_nothing {
   my $form = qr/^Exec(\w+)=\{ path=(.*?) ; argv\[\]=(.*?) ; ignore_errors=(\w+) .*?; pid=(\d+) ; code=([^}]*)/ms;
   push(@steps, { name => $1, path => $2, words => $3, is_ignored => $4 eq 'yes', pid => $5, result => $6 })
     while $text =~ /$form/g;
+  my $excuses_cut = $text =~ /^SuccessExitStatus=.*\b(124|137|143|TERM|KILL)\b/m;
   # From its ExecStart= on, a server is no part of the job.
   $_->{is_servers} = $_->{name} eq 'StartPost' && $state->{Type} ne 'oneshot' for @steps;
-  $_->{is_ignored} = 0 for grep { $_->{is_servers} } @steps;
+  $_->{hides_failure} = !$_->{is_servers} && ($_->{is_ignored} || $excuses_cut) for @steps;
   my ($step) = grep { $_->{pid} == $opener_of{$scope}{command} } @steps;
   # It does keep the result of a task's last command.
   if (!$step && $state->{ExecMainPID} == $opener_of{$scope}{command} && $text =~ /^ExecMainCode=1$/m) {

@@ -178,6 +178,23 @@ const ENDED: Record<string, Scene> = {
     job: `systemctl reload dump; systemctl daemon-reload; ${GOES_ON}`,
     end: GO,
   },
+  "a forgotten preparation behind a wrapper": {
+    script: `su - -c '${WORK} &'`,
+    lines: "Type=simple\nExecStartPre=nice /bin/sh /run/dump.sh\nExecStart=/bin/sh -c 'exec sleep 99'",
+    job: `systemctl start dump; systemctl daemon-reload; ${GOES_ON}`,
+    end: GO,
+  },
+  ...Object.fromEntries(
+    Object.entries({ reload: RELOADS, start: "RemainAfterExit=yes" }).map(([step, lines]) => [
+      `a forgotten ${step} that was cut short with an accepted status`,
+      {
+        script: `${LOGIN} & ${GOES_ON}; kill $!; wait; exit 143`,
+        lines: `${lines}\nSuccessExitStatus=143`,
+        job: "systemctl start dump; systemctl reload dump; systemctl daemon-reload",
+        end: GO,
+      },
+    ]),
+  ),
   "an ignored failure that systemd has forgotten": {
     script: `${LOGIN} & ${GOES_ON}; kill $!; wait; exit 124`,
     lines: "RemainAfterExit=yes\nExecStart=true\nExecStartPost=-sh /run/dump.sh",
@@ -289,6 +306,7 @@ const SPARED: Record<string, Scene> = {
   ...Object.fromEntries(
     Object.entries({
       "a variable": `su - $WHO -c '${WORK} &'`,
+      "a variable behind a wrapper": `sh -c "exec su - $WHO -c '${WORK} &'"`,
       "a wrapper": `sh -c "exec su - -c '${WORK} &'"`,
     }).map(([what, command]) => [
       `the login of a forgotten start with ${what}`,
