@@ -10,10 +10,13 @@ const IS_STOCK = /^((\/usr)?\/sbin\/)?fence_\w+$/;
 /** These switch one machine, whatever the outlet. */
 const OF_BMC = /fence_(ipmilan(plus)?|i?drac|ilo\d?(_ssh)?|imm|redfish|amt(_ws)?|rs[ab]|alom)$/;
 
-/** An IPv6 address has several spellings, and may stand for one of IPv4. */
+/** An address has several spellings, and one of IPv6 may stand for one of IPv4. */
 function hostOf(written: string): string {
-  const address = written.replace(/^::ffff:(?=\d+\.)/i, "");
-  return URL.canParse(`x://[${address}]`) ? new URL(`x://[${address}]`).hostname : address.toLowerCase();
+  const url = /^[\d.]+$/.test(written) ? `http://${written}` : `x://[${written}]`;
+  const host = URL.parse(url)?.hostname ?? written.toLowerCase();
+  const [, high, low] = /^\[::ffff:(\w+):(\w+)\]$/.exec(host) ?? [];
+  const halves = high && low ? [high, low].map((half) => Number.parseInt(half, 16)) : null;
+  return halves?.flatMap((half) => [half >> 8, half & 255]).join(".") ?? host;
 }
 
 /** The further options of `fence-agents` that choose no machine. A site's own agent may use such a name otherwise. */

@@ -99,6 +99,16 @@ test("an option for the way to talk does not make a copied line another device",
   assert.ok(!isCopy({ page: "2" }, { page: "1" }, "/opt/relay"), "a site's own agent");
 });
 
+test("nor does another spelling of its address", () => {
+  const keyOf = (address: string) => {
+    const device = { type: "agent", agent: "fence_apc", name: "d", address, bound: 1, timeout: 1 } as const;
+    return physicalKeyOf(document({ devices: [{ ...device, options: {} }] }), { device: "d", outlet: "1" });
+  };
+  for (const address of ["192.000.002.254", "::ffff:192.0.2.254", "::FFFF:c000:2fe"])
+    assert.equal(keyOf(address), keyOf("192.0.2.254"), address);
+  assert.notEqual(keyOf("::ffff:c000:2fd"), keyOf("192.0.2.254"));
+});
+
 const TWO = ["{device: d, outlet: 1}", "{device: d, outlet: 2}"] as const;
 const REFUSED: readonly [string, string, RegExp][] = [
   [
