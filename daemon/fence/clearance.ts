@@ -36,19 +36,31 @@ export function canSpare(
 ): boolean {
   const { replica } = parts;
   const { peer, phase, eligible, pingQuorum } = replica.arbitration;
-  const isLeaving = (name: NodeId): boolean => currentSession(replica.ledger, name)?.ready?.leaving === true;
-  if (isLeaving(parts.self)) return false;
+  if (isLeaving(parts, parts.self)) return false;
   if (peer === node && phase === "together" && eligible.ok && pingQuorum.ok) return true;
-  const counts = (name: typeof node): boolean =>
-    name !== node &&
-    !silent.includes(name) &&
-    isHeard(parts, name) &&
-    !isLeaving(name) &&
-    diskOf(parts, name) === "certified" &&
-    streamFailureOf(parts, name) === null;
+  const remains = (name: NodeId): boolean => name !== node && !silent.includes(name) && counts(parts, name);
   return replica.configurations.every(
-    ({ voters }) => voters.filter(counts).length >= strictMajority(voters.length),
+    ({ voters }) => voters.filter(remains).length >= strictMajority(voters.length),
   );
+}
+
+const isLeaving = ({ replica }: NodeParts, name: NodeId): boolean =>
+  currentSession(replica.ledger, name)?.ready?.leaving === true;
+
+const counts = (parts: NodeParts, name: NodeId): boolean =>
+  isHeard(parts, name) &&
+  !isLeaving(parts, name) &&
+  diskOf(parts, name) === "certified" &&
+  streamFailureOf(parts, name) === null;
+
+function describeNeeded({ parts, node }: Switching): string {
+  const voters = parts.replica.configurations.at(-1)?.voters ?? [];
+  const absent = voters.filter((name) => name !== node && !counts(parts, name));
+  const why =
+    absent.length === 0
+      ? ", or cannot decide now"
+      : ` while it cannot count on ${absent.join(" and ")}. If that has just returned, try again`;
+  return `the cluster could decide nothing without ${node}${why}`;
 }
 
 function requireWanted({ parts, key, withdrawal, objection }: Switching): void {
@@ -158,7 +170,7 @@ function whyNeeded(switching: Switching): string | null {
   const { parts, node, force, isTest } = switching;
   const { ledger, arbitration } = parts.replica;
   if (force) return null;
-  if (!canSpare(switching)) return `the cluster could decide nothing without ${node}, or cannot decide now`;
+  if (!canSpare(switching)) return describeNeeded(switching);
   // The survivor would take no proof from the shot (F3).
   const away = arbitration.peer === node && !isTest ? lostBesidePair(ledger, node) : [];
   return away.length > 0 ? describeUntested(node, away) : null;

@@ -32,7 +32,7 @@ test("F9: a boot ends an --off, and an order that waits ends with --on, online, 
   const third = typed("alpha", "fence beta --off --reason fan");
   await status((text) => text.includes("to switch beta off is under way"));
   await cluster.end("gamma");
-  assert.match(await third, /^1 .*could decide nothing without beta/s);
+  assert.match(await third, /^1 .*could decide nothing without beta while it cannot count on gamma/s);
   await status((text) => /gamma is away/.test(text));
   assert.doesNotMatch(await typed("alpha", "status"), /stays off/);
 });
