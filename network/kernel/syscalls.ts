@@ -42,6 +42,7 @@ const c = {
   fcntl: libc.func("int fcntl(int fd, int what, int value)"),
   deviceControl: libc.func("int ioctl(int fd, unsigned long request, void *argument)"),
   pipe2: libc.func("int pipe2(void *ends, int flags)"),
+  memfd_create: libc.func("int memfd_create(const char *name, uint32_t flags)"),
   open: libc.func("int open(const char *path, int flags)"),
   // Older C libraries have no `close_range`.
   closeRange: libc.func("long syscall(long number, uint32_t first, uint32_t last, uint32_t flags)"),
@@ -315,6 +316,14 @@ export function openPipe(): { readonly reader: number; readonly writer: number }
   const ends = Buffer.alloc(8);
   check(c.pipe2(ends, SOCK_CLOEXEC), () => "opening a pipe");
   return { reader: ends.readInt32LE(0), writer: ends.readInt32LE(4) };
+}
+
+/** A file in memory for appending, which closes on exec. Throws KernelError. */
+export function openMemoryFile(name: string): number {
+  const [MFD_CLOEXEC, F_SETFL, O_APPEND] = [1, 4, 0o2000];
+  const fd = check(c.memfd_create(name, MFD_CLOEXEC), () => "opening a file in memory");
+  c.fcntl(fd, F_SETFL, O_APPEND);
+  return fd;
 }
 
 /** Sets O_NONBLOCK, which also affects other processes that share the descriptor. Throws KernelError. */

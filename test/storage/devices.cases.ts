@@ -240,7 +240,20 @@ test("X9: a disk that is mounted by hand is found while the runtime folder is fu
   t.after(() => sh("umount run"));
   assert.equal((await runner.probe(member))?.type, "active");
   await sh("umount cramped");
-  assert.equal((await runner.probe(member, false, ALONE))?.type, "unclear");
+  const found = await runner.probe(member, false, ALONE);
+  assert.equal(found?.type, "unclear");
+  assert.match(found.why, /is full; make room/);
+});
+
+test("a mount passes its monitor and stops while the runtime folder is full", async (t) => {
+  const usual = memberOn("crowded.data", await newDisk("crowded"));
+  const member = { ...usual, monitor: { ...usual.monitor, every: 100 } };
+  await sh("mount -t tmpfs -o size=1M small run");
+  t.after(() => sh("umount -l run"));
+  await start(member);
+  await sh("cat /dev/zero >run/all || true; sleep 2");
+  assert.deepEqual(exits, []);
+  await stop(member);
 });
 
 test("X6: the agent Filesystem is not stopped while its disk is mounted elsewhere", {

@@ -1,9 +1,10 @@
 /** Runs the programs of one operation, and kills them with their children when its time is up. */
 import { once } from "node:events";
-import { closeSync, fstatSync, openSync, readSync, rmSync } from "node:fs";
+import { closeSync, fstatSync, readSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as wait } from "node:timers/promises";
 import type { Millis } from "../../../consensus/core/types.ts";
+import { openMemoryFile } from "../../../network/kernel/syscalls.ts";
 import { createCgroup, emptyCgroup, killAll, processesIn, removeCgroup } from "../cgroup.ts";
 import { endOf } from "../exec.ts";
 import { filesOf } from "../files.ts";
@@ -64,7 +65,6 @@ export async function operate<T>(
       run: (command, own) =>
         captured(
           { command, environment: { PATH, ...own, ...marks }, cgroup: free, permit: free },
-          files.output,
           over.signal,
         ),
       launch: async (command, own) => {
@@ -112,11 +112,13 @@ async function finished(start: Start, signal: AbortSignal): Promise<Omit<Ran, "o
   return { status: child.exitCode, summary: endOf(child.exitCode, child.signalCode) };
 }
 
-/** Collects the output in a file without a name. A pipe would not end while a forgotten child holds it. */
-async function captured(start: Omit<Start, "output">, beside: string, signal: AbortSignal): Promise<Ran> {
-  const file = openSync(`${beside}.operation`, "a+", 0o600);
+/**
+ * Collects the output in memory. A pipe would not end while a forgotten child holds it, and a full folder would fail a
+ * sound service's monitor.
+ */
+async function captured(start: Omit<Start, "output">, signal: AbortSignal): Promise<Ran> {
+  const file = openMemoryFile("leasehold-operation");
   try {
-    rmSync(`${beside}.operation`);
     const { status, summary } = await finished({ ...start, output: file }, signal);
     const { size } = fstatSync(file);
     const tail = Buffer.alloc(Math.min(size, OUTPUT_MAX));

@@ -1,5 +1,6 @@
 /** Looks for a resource on a node that has not started it (X3). */
 
+import { statfsSync } from "node:fs";
 import { messageOf } from "../../../errors.ts";
 import { diskNameOf, isStorage, mountOf } from "../../disknames.ts";
 import type { ResourceSpec } from "../../port.ts";
@@ -65,6 +66,7 @@ export function probeResource(
     return mayHaveDisk ? { type: "unclear", why, isDoubt: true } : { type: "unfit", why };
   };
   return operate(deps, requestFor(deps, spec, cancel), async (operation): Promise<ProbeFinding | null> => {
+    if (isStorage(spec)) requireRoom(deps.runtimeDirectory);
     const missing = missingAgent(spec);
     // The search for missing programs makes the node unfit, but a resource outlives its agent.
     if (missing !== null) return wasActive ? inDoubt(missing) : null;
@@ -90,12 +92,18 @@ export function probeResource(
     // A later member may fail only because the earlier ones are not here.
     return state === "failed" && (spec.position === 0 || spec.standsAlone) ? { type: "unfit", why } : null;
   }).catch((error) => {
-    // The kernel's table can be read even where no program can run, as with a full runtime folder.
+    // The kernel's table can be read even where no program can run.
     const source = mountOf(spec)?.source;
     const mount = source === undefined ? undefined : mountOfDisk(source);
     if (mount === undefined) return inDoubt(messageOf(error));
     return { type: "active", why: `${source} is mounted at ${mount.at}` };
   });
+}
+
+/** A later probe relies on the notes of this one, such as what a name has meant (X6). */
+function requireRoom(folder: string): void {
+  const { blocks, bavail } = statfsSync(folder);
+  if (blocks > 0 && bavail === 0) throw new Error(`the file system of ${folder} is full; make room`);
 }
 
 /** Whether a monitor has failed for lack of its software, or of the earlier member that has its data. */

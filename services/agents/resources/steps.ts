@@ -306,6 +306,15 @@ export async function followGuest(
     deps.records.put({ ...record, guests: running });
 }
 
+/** A full runtime folder must not keep a disk mounted. Without this note, the next daemon asks the monitor. */
+function noteStop({ records, onTrouble }: StepDeps, record: ResourceRecord): void {
+  try {
+    records.put({ ...record, phase: "stopping" });
+  } catch (error) {
+    onTrouble(record.spec.name, `cannot note that it stops: ${messageOf(error)}`);
+  }
+}
+
 /** Throws unless nothing is left. A `timeout` of 0 stands for the recorded one. */
 export async function stopResource(deps: StepDeps, name: string, timeout: Millis): Promise<void> {
   const record = deps.records.get(name);
@@ -313,7 +322,7 @@ export async function stopResource(deps: StepDeps, name: string, timeout: Millis
   const { spec, marks, phase, guests = [] } = record;
   const wasUp = phase === "up" || phase === "stopping";
   const killProcesses = () => emptyMember(deps.runtimeDirectory, name, join(deps.home, name), KILL_MS);
-  if (phase === "up") deps.records.put({ ...record, phase: "stopping" });
+  if (phase === "up") noteStop(deps, record);
   // A start that still runs, also one of an earlier daemon, could undo the stop.
   else if (phase !== "stopping") await killProcesses();
   const request = { name, action: "stop", timeout: timeout || spec.stopTimeout, marks } as const;
