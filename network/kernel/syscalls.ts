@@ -4,6 +4,7 @@
  * errno's name.
  */
 
+import { openSync } from "node:fs";
 import type { Socket } from "node:net";
 import { constants, endianness } from "node:os";
 import { getSystemErrorName } from "node:util";
@@ -320,10 +321,14 @@ export function openPipe(): { readonly reader: number; readonly writer: number }
 
 /** A file in memory for appending, which closes on exec. Throws KernelError. */
 export function openMemoryFile(name: string): number {
-  const [MFD_CLOEXEC, F_SETFL, O_APPEND] = [1, 4, 0o2000];
+  const MFD_CLOEXEC = 1;
   const fd = check(c.memfd_create(name, MFD_CLOEXEC), () => "opening a file in memory");
-  c.fcntl(fd, F_SETFL, O_APPEND);
-  return fd;
+  try {
+    // In a thread, Node.js warns when it closes a descriptor that it has not opened.
+    return openSync(`/proc/self/fd/${fd}`, "a+");
+  } finally {
+    c.close(fd);
+  }
 }
 
 /** Sets O_NONBLOCK, which also affects other processes that share the descriptor. Throws KernelError. */
