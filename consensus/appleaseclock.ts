@@ -172,6 +172,9 @@ export interface ClockView {
   readonly now: Millis;
 }
 
+/** All leases may be due at once, and with the longest names their lapses would be too long for one entry. */
+const LAPSES_MAX = 1024;
+
 /** Lapses of owners that were silent for W of their lease's ttl, and when to look again. */
 export function lapses(
   apps: AppLeaseClock,
@@ -190,7 +193,7 @@ export function lapses(
     const wait = longestWait([{ ttl, rho: 0 }, ...timings.map(({ rho }) => ({ ttl: 0, rho }))]);
     const due = Math.max(apps.ledSince, apps.confirmedAt.get(name) ?? apps.ledSince) + wait;
     if (due > now) next = Math.min(next, due);
-    else commands.push({ type: "lapse", name, token, term });
+    else if (commands.length < LAPSES_MAX) commands.push({ type: "lapse", name, token, term });
   }
   apps.checkAt = commands.length === 0 ? next : Math.min(next, soon);
   return { commands, wakeAt: apps.checkAt };

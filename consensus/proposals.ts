@@ -5,7 +5,7 @@
 
 import type { LogIndex, Millis, Term } from "./core/types.ts";
 import { shapeOf } from "./ledger/resources.ts";
-import type { Batch, ClusterDocument, LedgerEvent } from "./ledger/types.ts";
+import type { Batch, ClusterDocument, Command, LedgerEvent } from "./ledger/types.ts";
 import type { ReplicaEffect } from "./types.ts";
 
 interface Waiting {
@@ -120,10 +120,15 @@ export function expireUnanswered(
 /** A bound on the encoded size, for flow control only. */
 export function estimate(batch: Batch): number {
   let bytes = 32;
-  for (const command of batch.commands) {
-    bytes += command.type === "configure" ? 512 + documentBytes(command.document) : 192;
-  }
+  for (const command of batch.commands)
+    bytes += command.type === "configure" ? 512 + documentBytes(command.document) : commandBytes(command);
   return bytes;
+}
+
+/** A client chooses these texts, and UTF-8 has up to three bytes for each of their units. */
+function commandBytes(command: Command): number {
+  const { name = "", owner = "", note = "" } = command as { name?: string; owner?: string; note?: string };
+  return Math.max(192, 64 + 3 * (name.length + owner.length + note.length));
 }
 
 const documentBytes = ({ nodes, groups }: ClusterDocument): number =>

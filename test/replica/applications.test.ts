@@ -5,6 +5,7 @@ import { PROFILES } from "../../configuration/profiles.ts";
 import { type Entry, logIndex, term } from "../../consensus/core/types.ts";
 import { type Command, type Token, token } from "../../consensus/ledger/types.ts";
 import type { KeepAliveResult } from "../../consensus/types.ts";
+import { encodeEntry, MAX_ENTRY_BYTES } from "../../proto/codec.ts";
 import { documentOf, n2, n3, Play } from "./play.ts";
 
 const TTL = 300;
@@ -87,6 +88,25 @@ test("N1: a lease lapses W after its owner was last confirmed, not before", () =
   const late = keepAlive(play, mine);
   play.answerAll();
   assert.match((answerOf(play, late) as { reason: string }).reason, /"backup" is no longer held/);
+});
+
+test("leases with the longest names that lapse together fit into the log's entries", () => {
+  const play = new Play(PROFILES.fast).leading();
+  const long = (i: number): string => `${i}`.padEnd(255, "€");
+  const all = Array.from({ length: 3000 }, (_, i) => ({ ...acquire, name: long(i), note: long(i) }));
+  while (all.length > 0) play.give({ type: "propose", id: ids++, commands: all.splice(0, 60) });
+  play.answerAll();
+  assert.ok(play.replica.ledger.appLeases.size > 1000);
+  play.live(2000);
+  assert.equal(play.replica.ledger.appLeases.size, 0);
+  const entries = play.effects.flatMap((effect) => (effect.type === "write" ? (effect.entries ?? []) : []));
+  const ofLeases = entries.filter((entry) => entry.bytes > 1000);
+  assert.ok(ofLeases.length > 50);
+  for (const entry of ofLeases) {
+    const { length } = encodeEntry(entry);
+    assert.ok(length < MAX_ENTRY_BYTES / 8, `${length} bytes`);
+    assert.ok(length <= entry.bytes, "flow control keeps a frame within its bound");
+  }
 });
 
 test("a repeated acquire starts the leader's wait anew", () => {
