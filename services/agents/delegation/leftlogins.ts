@@ -8,8 +8,9 @@ export const PERL_LEFT_LOGINS = String.raw`
 # By "MANAGER SCOPE": the run that has opened it, or "-"; and the pids of that run's command and of the opener,
 # with its run's id.
 my (%run_behind, %opener_of);
-# By run, its unit as "MANAGER UNIT". By the pid of a task's command, its run, the unit's SubState and its words.
+# By run, its unit as "MANAGER UNIT". By the pid of a task's command, its run, the unit's SubState, and its texts.
 my (%unit_of_run, %is_triggered, %run_of_command, %step_of_command, %words_of_command, %is_client);
+my %variables_of_command;
 sub present_runs {
   my %units;
   for my $manager (managers_of('--system', keys %of_systemd, keys %followers)) {
@@ -29,6 +30,9 @@ sub note_opener {
     my ($command) = variable_of($pid, 'SYSTEMD_EXEC_PID') =~ /^(\d+)\z/a;
     $opener->{command} ||= $command;
     $words_of_command{$command} ||= get("/proc/$command/cmdline") =~ tr/\0/ /r if $command;
+    $variables_of_command{$command} ||= get("/proc/$command/environ") if $command;
+    my ($unit) = $run ? () : get("/proc/$pid/cgroup") =~ m{^0::/system\.slice/(?:.*\.slice/)?([^/]+\.service)$}m;
+    $run = run_of('--system', $unit) =~ s/^-$//r if $unit;
     $opener->{run} ||= $run;
     # A server's own processes lack that variable.
     $opener->{is_of_step} ||= $words_of_command{$command} || variable_of($pid, 'MAINPID');
@@ -167,30 +171,43 @@ $STEP_IN{reload} = 'Reload';
 my $OPENS_NONE = qr{^(/usr)?(/bin/)?(mkdir|rmdir|rm|touch|install|chown|chgrp|chmod|ln|cp|mv|test|true|sleep|kill)$};
 # systemd shows variables by name. An interpreter adds words in front, and a wrapper such as "sh -c" drops some.
 sub fits {
-  my ($words, @written) = ($_[0] =~ tr/'"//dr =~ s/ *\z/ /r, split(' ', $_[1] =~ tr/'"//dr));
-  return scalar grep {
-    my $form = join('.*', map { quotemeta } split(/ ?\$\{?\w+\}?/, "@written[$_ .. $#written] ", -1));
-    $written[$_] !~ /^\$/ && $words =~ ($_ ? qr{^(\S*/)?$form\z}s : qr{(^|[ /])$form\z}s);
-  } 0 .. $#written;
+  my ($command, $written) = @_;
+  my %value = $variables_of_command{$command} =~ /([^\0=]+)=([^\0]*)/g;
+  my @written = split(' ', $written =~ s/\$\{?(\w+)\}?/$value{$1}/gr =~ tr/'"//dr);
+  my $words = join(' ', split(' ', $words_of_command{$command} =~ tr/'"//dr)) or return 0;
+  my @tails = map { "@written[$_ .. $#written]" } 1 .. $#written;
+  return $words =~ m{(^|[ /])\Q@written\E\z} || scalar grep { $words =~ m{^(\S*/)?\Q$_\E\z} } @tails;
 }
 # The steps that a command may have been: by the scout, by its words, or else by its time. It may have become su.
 sub steps_of {
   my ($command, $was_up, @steps) = @_;
-  my ($seen, $words) = ($STEP_IN{$step_of_command{$command}}, $words_of_command{$command});
+  my $seen = $STEP_IN{$step_of_command{$command}};
   @steps = grep { $_->{path} !~ $OPENS_NONE && (!$seen || $_->{name} eq $seen) } @steps;
-  my @fitting = grep { $words && fits($words, $_->{words}) } @steps;
+  my @fitting = grep { fits($command, $_->{words}) } @steps;
   return @fitting ? @fitting : grep { $seen || !defined $was_up || $was_up == ($_->{name} eq 'Reload') } @steps;
+}
+# Whether that run had come up when the scope began, if it is the unit's newest; and that time.
+sub time_of {
+  my ($state, $run, $scope) = @_;
+  my ($began_at) = map { $_->{InactiveExitTimestampMonotonic} } states_of(split(' ', $scope));
+  my ($from, $up_at) = @$state{qw(InactiveExitTimestampMonotonic ActiveEnterTimestampMonotonic)};
+  return ($state->{InvocationID} eq $run && $began_at ? $from <= $up_at && $up_at < $began_at : undef, $began_at);
+}
+# env -i hides the command, also in "service". Steps run one at a time, so it is the last one before that process.
+sub step_before {
+  my ($pid, $was_up, @steps) = @_;
+  my $pids = get('/proc/sys/kernel/pid_max') + 0;
+  $pid && $pids && defined $was_up or return;
+  $_->{distance} = ($pid - $_->{pid}) % $pids for @steps;
+  return sort { $a->{distance} <=> $b->{distance} }
+    grep { $_->{pid} && $_->{distance} < $pids / 2 && $was_up == ($_->{name} eq 'Reload') } @steps;
 }
 # systemd forgets a command's pid and result at the next run and at daemon-reload. A failure that the unit ignores
 # leaves no trace, so it is assumed.
 sub may_have_failed {
   my ($manager, $state, $run, $scope, @steps) = @_;
   return 0 if grep { $_ == $state->{MainPID} } processes_of_scope($scope);
-  my ($began_at) = map { $_->{InactiveExitTimestampMonotonic} } states_of(split(' ', $scope));
-  my ($from, $up_at) = @$state{qw(InactiveExitTimestampMonotonic ActiveEnterTimestampMonotonic)};
-  my $was_up = $state->{InvocationID} eq $run && $began_at ? $from <= $up_at && $up_at < $began_at : undef;
-  # Any other type has its ExecStart= as the main process, which systemd does not forget.
-  @steps = grep { $_->{name} ne 'Start' } @steps if defined $was_up && $state->{Type} !~ /forking|oneshot/;
+  my ($was_up, $began_at) = time_of($state, $run, $scope);
   @steps = steps_of($opener_of{$scope}{command}, $was_up, @steps);
   my $may_reload = grep { $_->{name} eq 'Reload' } @steps;
   my $result = $may_reload && result_of_reload($manager, $run, $began_at);
@@ -209,11 +226,14 @@ sub may_leave_nothing {
     while $text =~ /$form/g;
   my $excuses_cut = $text =~ /^SuccessExitStatus=.*\b(124|137|143|TERM|KILL)\b/m;
   # From its ExecStart= on, a server is no part of the job.
-  $_->{is_servers} = $_->{name} eq 'StartPost' && $state->{Type} ne 'oneshot' for @steps;
+  $_->{is_servers} = $_->{name} =~ /^Start(Post)?$/ && $state->{Type} ne 'oneshot' for @steps;
   $_->{hides_failure} = !$_->{is_servers} && ($_->{is_ignored} || $excuses_cut) for @steps;
-  my ($step) = grep { $_->{pid} == $opener_of{$scope}{command} } @steps;
+  my ($command, $pid) = @{$opener_of{$scope}}{qw(command pid)};
+  my ($step) = $command ? grep { $_->{pid} == $command } @steps
+    : step_before($pid, (time_of($state, $run, $scope))[0], @steps);
+  return 0 if !$command && $step && -e "/proc/$step->{pid}";
   # It does keep the result of a task's last command.
-  if (!$step && $state->{ExecMainPID} == $opener_of{$scope}{command} && $text =~ /^ExecMainCode=1$/m) {
+  if (!$step && $state->{ExecMainPID} == ($command || $pid) && $text =~ /^ExecMainCode=1$/m) {
     ($step) = grep { $_->{name} eq 'Start' } reverse(@steps);
     $step->{result} = 'exited ; status=' . ($text =~ /^ExecMainStatus=(\d+)/m)[0] if $step;
   }
@@ -228,16 +248,16 @@ sub may_leave_nothing {
 sub is_jobs_work {
   my ($key, $run, $is_present, $scope) = @_;
   my ($call, $command, $manager, $unit) = (scalar(call_of($key)), $opener_of{$scope}{command}, split(' ', $key));
-  return 0 if $is_present && (!$command || -e "/proc/$command");
+  return 0 if $is_present && $command && -e "/proc/$command";
   return 1 if !$is_present && $call && $call->[0];
   my ($state) = states_of($manager, $unit) or return !$is_present && ($call || $was_awaited{$key});
   return !!$call if $state->{LoadState} eq 'not-found' && !$is_present;
   my @its_start = (field_of($manager, "INVOCATION_ID=$run"), 'JOB_TYPE=start');
   my $is_task = $state->{Type} eq 'oneshot' || ($state->{ExecStartPre} || $state->{ExecCondition})
     && last_logged($manager, 'JOB_RESULT', 'failed|timeout', @its_start);
-  my $is_main = $command == $state->{ExecMainPID} && $state->{Type} ne 'oneshot';
-  return ($is_task && !$is_present || $command && !$is_main && may_leave_nothing($manager, $state, $run, $scope))
-    && is_called($manager, $state);
+  my $is_main = $command && $command == $state->{ExecMainPID} && $state->{Type} ne 'oneshot';
+  return is_called($manager, $state)
+    && ($is_task && !$is_present || !$is_main && may_leave_nothing($manager, $state, $run, $scope));
 }
 # Its name server serves all containers.
 sub is_podmans { return grep { get("/proc/$_/comm") eq "aardvark-dns\n" } processes_of_scope($_[0]) }

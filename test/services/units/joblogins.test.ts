@@ -9,6 +9,7 @@ const LOGIN = `su - -c '${WORK} | cat'`;
 const GOES_ON = "until [ -e /run/go ]; do sleep 0.1; done";
 const RELOADS = "Type=simple\nExecStart=sleep 99\nExecReload=sh /run/dump.sh";
 const FORKS = "Type=forking\nExecStart=sh /run/dump.sh";
+const CLEARED = "env -i PATH=/usr/bin sh /run/dump.sh";
 const [STOP, GO] = ["systemctl stop dump", ": >/run/go"];
 
 interface Scene {
@@ -195,6 +196,34 @@ const ENDED: Record<string, Scene> = {
       },
     ]),
   ),
+  ...Object.fromEntries(
+    Object.entries({ "": "", ", and forgotten": "systemctl daemon-reload;" }).flatMap(([how, forget]) => [
+      [
+        `a preparation without variables${how}`,
+        {
+          script: `su - -c '${WORK} & sleep 0.5'`,
+          lines: `Type=simple\nExecStartPre=${CLEARED}\nExecStart=sleep 99`,
+          job: `systemctl start dump; ${forget} ${GOES_ON}`,
+          end: GO,
+        },
+      ],
+      [
+        `a failed reload without variables${how}`,
+        {
+          script: `su - -c '${WORK} & sleep 0.5'; exit 1`,
+          lines: `Type=simple\nExecStart=sleep 99\nExecReload=${CLEARED}`,
+          job: `systemctl start dump; systemctl reload dump; ${forget} ${GOES_ON}`,
+          end: GO,
+        },
+      ],
+    ]),
+  ),
+  "a forgotten preparation that has become the program of a start with a variable": {
+    script: `[ "$1" ] || exec sh /run/dump.sh migrate; [ $1 = start ] || su - -c '${WORK} &'`,
+    lines: `${FORKS} $VERB\nEnvironment=VERB=start\nRemainAfterExit=yes\nExecStartPre=/bin/dash /run/dump.sh`,
+    job: `systemctl start dump; systemctl daemon-reload; ${GOES_ON}`,
+    end: GO,
+  },
   "an ignored failure that systemd has forgotten": {
     script: `${LOGIN} & ${GOES_ON}; kill $!; wait; exit 124`,
     lines: "RemainAfterExit=yes\nExecStart=true\nExecStartPost=-sh /run/dump.sh",
@@ -317,6 +346,30 @@ const SPARED: Record<string, Scene> = {
       },
     ]),
   ),
+  "the login of a server's start without variables": {
+    script: `su - -c '${WORK} & sleep 0.5'`,
+    lines: `Type=forking\nRemainAfterExit=yes\nExecStartPre=id\nExecStart=${CLEARED}`,
+    job: `systemctl start dump; ${GOES_ON}`,
+    end: GO,
+  },
+  "the login of a server without variables": {
+    script: `sleep 1; ${LOGIN}`,
+    lines: `Type=simple\nExecStartPre=id\nExecStart=${CLEARED}\nExecReload=id`,
+    job: `systemctl start dump; ${GOES_ON}`,
+    end: GO,
+  },
+  "the login of a forgotten server that accepts its end by SIGTERM": {
+    script: `su - -c '${WORK} &'`,
+    lines: `${FORKS}\nRemainAfterExit=yes\nSuccessExitStatus=143`,
+    job: `systemctl start dump; systemctl daemon-reload; ${GOES_ON}`,
+    end: GO,
+  },
+  "the login of a server that hands its main process on": {
+    script: `su - -c '${WORK} &'; sleep 99 & systemd-notify --ready --pid=$!`,
+    lines: "Type=notify\nNotifyAccess=all",
+    job: `systemctl start dump; ${GOES_ON}`,
+    end: GO,
+  },
   "the login that has the main process of such a start, after any preparation": {
     script: `exec su - -c '${WORK} & echo $! >/run/dump.pid'`,
     lines: `${FORKS}\nPIDFile=/run/dump.pid\nExecStartPre=sh -c :`,
