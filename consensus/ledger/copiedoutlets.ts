@@ -12,7 +12,7 @@ const OF_BMC = /fence_(ipmilan(plus)?|i?drac|ilo\d?(_ssh)?|imm|redfish|amt(_ws)?
 
 /** An address has several spellings, and one of IPv6 may stand for one of IPv4. */
 function hostOf(written: string): string {
-  const url = /^[\d.]+$/.test(written) ? `http://${written}` : `x://[${written}]`;
+  const url = /^\d[\dxa-f.]*$/i.test(written) ? `http://${written}` : `x://[${written}]`;
   const host = URL.parse(url)?.hostname ?? written.toLowerCase();
   const [, high, low] = /^\[::ffff:(\w+):(\w+)\]$/.exec(host) ?? [];
   const halves = high && low ? [high, low].map((half) => Number.parseInt(half, 16)) : null;

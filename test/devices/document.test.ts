@@ -104,7 +104,7 @@ test("nor does another spelling of its address", () => {
     const device = { type: "agent", agent: "fence_apc", name: "d", address, bound: 1, timeout: 1 } as const;
     return physicalKeyOf(document({ devices: [{ ...device, options: {} }] }), { device: "d", outlet: "1" });
   };
-  for (const address of ["192.000.002.254", "::ffff:192.0.2.254", "::FFFF:c000:2fe"])
+  for (const address of ["192.000.002.254", "0xc0.0.2.254", "::ffff:192.0.2.254", "::FFFF:c000:2fe"])
     assert.equal(keyOf(address), keyOf("192.0.2.254"), address);
   assert.notEqual(keyOf("::ffff:c000:2fd"), keyOf("192.0.2.254"));
 });
