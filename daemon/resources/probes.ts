@@ -243,7 +243,11 @@ export class ResourceProbes {
     const isNewEntry = ledger.applied !== this.#applied;
     this.#applied = ledger.applied;
     for (const watched of this.#groups.values()) {
-      const id = ownRound(watched.group) ?? openRound(ledger, watched.group)?.id ?? watched.asked;
+      const ofReturn = ownRound(watched.group);
+      const id = ofReturn ?? openRound(ledger, watched.group)?.id ?? watched.asked;
+      // An operator's word does not cover the work for which the disks were free since (X11).
+      if (ofReturn !== undefined && id !== watched.asked)
+        for (const spec of watched.specs) this.#deps.sightings.endDoubt(spec);
       const version = isNewEntry ? this.#deps.disks?.versionOf(watched) : watched.version;
       const wasOwn = watched.isOwnRound;
       watched.isOwnRound =

@@ -225,6 +225,25 @@ test("X9: a first probe that fails is reported, until it succeeds or an operator
   assert.deepEqual(await causesAfter(true), ["not-clear"]);
 });
 
+test("X11: an operator's word ends when the node gives its free disks back", async (t) => {
+  t.mock.timers.enable({ apis: ["setTimeout"] });
+  const folder = runtimeFolder(t);
+  const probes = await started(t, folder, {
+    takenFrom: () => [],
+    probe: async ({ position }) => (position === 0 ? { type: "unclear", why: "", isDoubt: true } : null),
+  });
+  const causesAfterWord = async (round?: string) => {
+    for (const note of sightingsIn(folder)) note.end(10);
+    probes.followRounds({ leases: new Map() } as Ledger, () => round);
+    t.mock.timers.tick(60_000);
+    await settle();
+    return probes.findings.map(({ cause }) => cause);
+  };
+  assert.deepEqual(await causesAfterWord(), [undefined]);
+  assert.deepEqual(await causesAfterWord("return"), ["not-clear"]);
+  assert.deepEqual(await causesAfterWord("return"), [undefined], "a word under the reservation");
+});
+
 test("X3: an operator ends a doubt, also during a probe, and no finding of the agent", async (t) => {
   t.mock.timers.enable({ apis: ["setTimeout"] });
   const folder = runtimeFolder(t);

@@ -66,7 +66,6 @@ export function probeResource(
     return mayHaveDisk ? { type: "unclear", why, isDoubt: true } : { type: "unfit", why };
   };
   return operate(deps, requestFor(deps, spec, cancel), async (operation): Promise<ProbeFinding | null> => {
-    if (isStorage(spec)) requireRoom(deps.runtimeDirectory);
     const missing = missingAgent(spec);
     // The search for missing programs makes the node unfit, but a resource outlives its agent.
     if (missing !== null) return wasActive ? inDoubt(missing) : null;
@@ -78,6 +77,7 @@ export function probeResource(
       return { type: "active", why: setting === null ? why : `${why}; ${setting}` };
     const wrapped = await whyWrappedRuns(spec, deps.runtimeDirectory);
     if (wrapped !== null) return { type: "active", why: wrapped };
+    if (isStorage(spec)) requireRoom(deps.runtimeDirectory);
     if (wasActive && (state === "failed" || isBlind)) return inDoubt(why);
     const taken = await takenBy(diskNameOf(spec), around?.taken ?? [], operation.run);
     if (taken !== null) return { type: "unclear", why: taken };

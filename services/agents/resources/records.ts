@@ -1,6 +1,7 @@
 /** Records each resource that may be there, so that any later daemon of this boot can stop it (X1). */
 import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { messageOf } from "../../../errors.ts";
 import type { ResourceSpec } from "../../port.ts";
 import type { OpenRequests } from "../delegation/requests.ts";
 import type { Programs } from "./strays.ts";
@@ -62,7 +63,11 @@ export class ResourceRecords {
 
   put(record: ResourceRecord): void {
     const file = join(this.#folder, record.spec.name + SUFFIX);
-    writeFileSync(`${file}.new`, JSON.stringify(record), { mode: 0o600 });
+    try {
+      writeFileSync(`${file}.new`, JSON.stringify(record), { mode: 0o600 });
+    } catch (cause) {
+      throw new Error(`cannot write its record in ${this.#folder}: ${messageOf(cause)}`, { cause });
+    }
     renameSync(`${file}.new`, file);
     this.#records.set(record.spec.name, record);
   }
