@@ -40,6 +40,7 @@ import { findings, missingChecks, missingPrograms } from "./programs.ts";
 import type { MachineThread } from "./thread/handle.ts";
 import { delegatingCommands, describeDelegation, isProven, watchUnguarded } from "./unguarded.ts";
 import { UnitChanges } from "./unitchanges.ts";
+import { keepReserving, type Reserving } from "./unreserved.ts";
 
 /**
  * The floating addresses that an earlier incarnation left. All interfaces count, because the node file may
@@ -104,6 +105,7 @@ export async function patrol(
   // What the previous process has found active counts until this one has probed (X3).
   let active = inherited?.findings?.filter(({ cause }) => cause === "found-active") ?? [];
   let outside: readonly Finding[] = [];
+  let unreserved: readonly Finding[] = [];
   const roleIn = ({ nodes }: ClusterDocument) => nodes.find(({ name }) => name === file.node)?.role;
   // Such a daemon has no gate.
   const wasWitness = roleIn(firstDocument) === "witness";
@@ -111,7 +113,11 @@ export async function patrol(
     active = active.filter(({ group }) => !probes.hasProbed(group));
     const isPromoted = wasWitness && roleIn(document()) !== "witness";
     const unfit = isPromoted ? document().groups.map(({ name }) => ({ group: name, text: PROMOTED })) : [];
-    const findings = [...active, ...probes.findings, ...found, ...outside, ...unfit];
+    // Only the first finding of a group reaches the ledger, so those that hold it back come first.
+    const { grave = [], other = [] } = Object.groupBy(probes.findings, ({ cause }) =>
+      cause ? "grave" : "other",
+    );
+    const findings = [...active, ...grave, ...unreserved, ...other, ...found, ...outside, ...unfit];
     const { probed, answered, disks } = probes;
     loop.toHolder({ type: "foreign", findings, probed, answered, disks });
   };
@@ -123,7 +129,8 @@ export async function patrol(
   const probes = new ResourceProbes({
     self: file.node,
     probe: (...asked) => thread.call("probe", ...asked),
-    foreignUnits: (...asked) => thread.call("foreignUnits", ...asked),
+    // A unit that has stopped stays so only if it is reserved (R15).
+    foreignUnits: (...asked) => thread.call("foreignUnits", ...asked).finally(() => reserving.settled()),
     wrappedUnits: (units) => thread.call("wrappedUnits", units),
     async startedStrays(members, isForRound) {
       const peers = [...ledger.sessions.values()].flatMap(({ id, ready }) =>
@@ -192,19 +199,28 @@ export async function patrol(
     () => probes.heldStorage(ledger),
     () => probes.probeStorage(),
   );
+  const reserving: Reserving = keepReserving({
+    reserve(wanted) {
+      // A reload of systemd would hold up the adoption of a unit without processes.
+      const reloadAfter = Math.max(0, (inherited?.holding.validUntil ?? 0) - bootNow());
+      const resources = resourcesIn(wanted).flatMap(({ specs }) => specs);
+      const hard = wanted.groups.flatMap(({ name, accepts }) => (accepts.includes("guard") ? [] : name));
+      return thread.call("reserve", reservationsOf(wanted, file.node), reloadAfter, resources, hard);
+    },
+    unitStates: (units) => thread.call("unitStates", units),
+    hasRounds: (group) => disksTakenFrom(ledger, group) !== null,
+    found(findings) {
+      unreserved = findings;
+      probes.follow(document());
+      report();
+    },
+    warn: (text) => log.warn(text),
+  });
   const reserve = (wanted: ClusterDocument): void => {
     active = active.filter(({ group }) => resourcesIn(wanted).some((each) => each.group === group));
     probes.follow(wanted);
     if (wasWitness) queueMicrotask(report);
-    // A reload of systemd would hold up the adoption of a unit without processes.
-    const reloadAfter = Math.max(0, (inherited?.holding.validUntil ?? 0) - bootNow());
-    const resources = resourcesIn(wanted).flatMap(({ specs }) => specs);
-    const hard = wanted.groups.flatMap(({ name, accepts }) => (accepts.includes("guard") ? [] : name));
-    thread
-      .call("reserve", reservationsOf(wanted, file.node), reloadAfter, resources, hard)
-      .catch((error: unknown) => {
-        log.warn(`units of groups may be started without a lease: ${messageOf(error)}`);
-      });
+    reserving.follow(wanted);
   };
   thread.onRestart(() => reserve(document()));
   const unitChanges = new UnitChanges();
@@ -301,6 +317,7 @@ export async function patrol(
     close: () => {
       fenceable.close();
       patrolling.close();
+      reserving.close();
       stopFollowing();
       stopWatching();
       reserved.close();

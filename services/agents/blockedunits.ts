@@ -2,6 +2,7 @@
 import { createHash } from "node:crypto";
 import { basename } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
+import { messageOf } from "../../errors.ts";
 import { mountOf } from "../disknames.ts";
 import type { Resource, ResourceSpec } from "../port.ts";
 import { bootMarkIn, filesOf } from "./files.ts";
@@ -14,6 +15,7 @@ import { reloadSystemd } from "./unit.ts";
 
 /** A reload of systemd would hold up the adoptions after a restart. */
 const ADOPTIONS_MS = 5000;
+const RETRY_MS = 10_000;
 
 type Named = Resource & Pick<ResourceSpec, "name" | "reliesOnGuard">;
 
@@ -142,15 +144,19 @@ export function unblockAllBut(
   }
 }
 
-function reloadSoon({ warn }: Operation): void {
+function reloadSoon({ warn }: Pick<Operation, "warn">, after = ADOPTIONS_MS - process.uptime() * 1000): void {
   if (isReloadDue) return;
   isReloadDue = true;
-  sleep(Math.max(0, ADOPTIONS_MS - process.uptime() * 1000))
+  sleep(Math.max(0, after), null, { ref: after < RETRY_MS })
     .then(() => {
       isReloadDue = false;
       return reloadSystemd();
     })
-    .catch(() => warn("systemd may still start it without a lease; run: systemctl daemon-reload"));
+    .catch((error) => {
+      if (after < RETRY_MS)
+        warn(`systemd may start it without a lease, until it reloads: ${messageOf(error)}`);
+      reloadSoon({ warn }, RETRY_MS);
+    });
 }
 
 /** Frees the units that were blocked for other resources than these. */

@@ -108,6 +108,12 @@ EnvironmentFile=-${environment}
 ${limits}`;
 }
 
+/** systemd has loaded the unit or a part without the drop-in. It does not notice a new one by itself. */
+export const lacksReservation = (state: UnitState): boolean =>
+  [state, ...state.parts.values()].some(
+    ({ loaded, dropIns }) => loaded && !dropIns.some((file) => file.endsWith(`/${DROP_IN}`)),
+  );
+
 export class Reservations {
   readonly #runtimeDirectory: string;
   readonly #onTrouble: (name: string, text: string) => void;
@@ -121,6 +127,8 @@ export class Reservations {
   #behind: ReadonlySet<string> | null = null;
   /** By member, the triggers among its parts. Null before the first look. */
   #triggers: ReadonlyMap<string, readonly string[]> | null = null;
+  /** The units that have had a reload for lack of their drop-in. Each reload leads to another look at them. */
+  readonly #reloadedFor = new Set<string>();
   #reloading: Promise<void> = Promise.resolve();
   /** The reload that has not begun yet. */
   #queued: Promise<void> | null = null;
@@ -208,8 +216,13 @@ export class Reservations {
       removeDropIn(file);
       changed = true;
     }
+    // systemd refuses a reload while /run is nearly full, and an earlier daemon may have ended before its own.
+    const unread = [...states].flatMap(([unit, state]) => (lacksReservation(state) ? unit : []));
+    for (const unit of this.#reloadedFor) if (!unread.includes(unit)) this.#reloadedFor.delete(unit);
+    changed ||= unread.some((unit) => !this.#reloadedFor.has(unit));
     if (changed && reloadAfter > 0) await sleep(reloadAfter);
     if (changed) await this.#reload();
+    for (const unit of unread) this.#reloadedFor.add(unit);
     if (disarming.status === "rejected") throw disarming.reason;
   }
 

@@ -74,6 +74,27 @@ test("a reserved unit starts only under its lease, whatever activates it (R15)",
   await machine.run(["sh", "-c", "rm /etc/init.d/asked /etc/rc?.d/S01asked"]);
 });
 
+test("R15: the next daemon makes up for a reload that systemd has refused", async (t) => {
+  const unit = "loaded.service";
+  await machine.write(`/etc/systemd/system/${unit}`, "[Service]\nExecStart=sleep 99\n");
+  await machine.run(["systemd-run", "-G", "-u", "keeps", `-pAfter=${unit}`, "sleep", "99"]);
+  t.after(() => machine.run(["systemctl", "stop", "keeps"]));
+  await machine.write(
+    "/run/refusing",
+    '#!/bin/sh\ncase "$*" in *reload*) exit 1; esac; exec /run/systemctl "$@"\n',
+  );
+  const refuse =
+    "cp /usr/bin/systemctl /run; chmod +x /run/refusing; mount --bind /run/refusing /usr/bin/systemctl";
+  await machine.run(["sh", "-ec", refuse]);
+  const { ok } = await newDriver().ask("reserve", { unit });
+  await machine.run(["umount", "-l", "/usr/bin/systemctl"]);
+  assert.equal(ok, false);
+  const dropIns = () => machine.run(["systemctl", "show", "-pDropInPaths", unit]);
+  assert.doesNotMatch(await dropIns(), /leasehold/);
+  await newDriver().ask("reserve", { unit });
+  assert.match(await dropIns(), /leasehold/);
+});
+
 test("a permit that a disk has kept from an earlier boot starts nothing (G9)", async () => {
   const driver = newDriver();
   await driver.ask("reserve", { unit: "demo.service" });
