@@ -49,6 +49,7 @@ import { changeNodes } from "./operations/membership.ts";
 import { tryAddresses } from "./operations/nodeaddress.ts";
 import type { AskUnits } from "./operations/peerunits.ts";
 import { askedWithOf, keyOf, onBehalfOf, proposeAndWait } from "./operations/proposal.ts";
+import type { LacksRoom } from "./operations/reloadroom.ts";
 import { move, operate, undone } from "./operations/requests.ts";
 import { restart } from "./operations/restart.ts";
 import { rotateKeys } from "./operations/rotatekeys.ts";
@@ -73,6 +74,7 @@ export interface ViewOptions {
   readonly askOwners?: AskOwners;
   readonly askUnits?: AskUnits;
   readonly isPhysical?: IsPhysical;
+  readonly lacksRoom?: LacksRoom;
 }
 
 /** How many recent decisions `explain` shows. */
@@ -118,6 +120,7 @@ export class NodeView implements ClusterView {
       options.askOwners,
       options.askUnits,
       options.isPhysical,
+      options.lacksRoom,
     );
     this.leases = new AppLeases(
       this.proposer,

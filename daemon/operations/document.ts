@@ -42,6 +42,7 @@ import { describeExcused, forcibleIn, type IsPhysical, refusedGroups } from "./f
 import { withHiddenValues } from "./hiddenvalues.ts";
 import type { AskUnits } from "./peerunits.ts";
 import { onBehalfOf, type Proposer, proposeAndWait, refusalIn } from "./proposal.ts";
+import { type LacksRoom, roomFault } from "./reloadroom.ts";
 import { tooNewFor } from "./upgrade.ts";
 
 interface Checked {
@@ -73,6 +74,7 @@ export class DocumentOperations {
   readonly #askOwners: AskOwners;
   readonly #askUnits: AskUnits;
   readonly #isPhysical: IsPhysical | undefined;
+  readonly #lacksRoom: LacksRoom;
   /** Caches the changes of each revision. */
   readonly #changes = new Map<number, readonly string[]>();
 
@@ -97,6 +99,7 @@ export class DocumentOperations {
     askOwners: AskOwners = async () => new Map(),
     askUnits: AskUnits = async () => new Map(),
     isPhysical?: IsPhysical,
+    lacksRoom: LacksRoom = async () => false,
   ) {
     this.#proposer = proposer;
     this.#worker = worker;
@@ -105,6 +108,7 @@ export class DocumentOperations {
     this.#askOwners = askOwners;
     this.#askUnits = askUnits;
     this.#isPhysical = isPhysical;
+    this.#lacksRoom = lacksRoom;
   }
 
   /**
@@ -222,7 +226,8 @@ export class DocumentOperations {
       documentFault(document) ??
       activeFault(this.#ledger, document) ??
       newProgramFault(this.#ledger, document) ??
-      shotFault(this.#ledger, document);
+      shotFault(this.#ledger, document) ??
+      (await roomFault(this.#ledger, document, this.#lacksRoom));
     if (fault !== null) return this.#refused([wholeDocument(fault)]);
     const held = await inSlices(stillHeld(this.#ledger, document));
     if (held.length > 0) return this.#refused(held.map(wholeDocument));

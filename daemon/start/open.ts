@@ -45,6 +45,7 @@ import type { AskOwners } from "../operations/addressconflicts.ts";
 import type { Deferred } from "../operations/deferred.ts";
 import { exchangeMachineKinds } from "../operations/forcible.ts";
 import { exchangeUnits } from "../operations/peerunits.ts";
+import { exchangeRoom } from "../operations/reloadroom.ts";
 import type { NodeParts } from "../parts.ts";
 import { Callers } from "../peers.ts";
 import type { Inheritance } from "../restart/nextprocess.ts";
@@ -300,8 +301,9 @@ export async function openApi(
     machine.thread.call("ownersOf", ips, neighboursOf(replica.ledger, self));
   const askUnits = exchangeUnits(calls, (units) => machine.thread.call("unitStates", units));
   const isPhysical = exchangeMachineKinds(calls, parts.self);
+  const lacksRoom = exchangeRoom(calls, parts.self);
   const view = new NodeView(
-    { loop, proposer, parts, ports, warnings, ask, askOwners, askUnits, isPhysical },
+    { loop, proposer, parts, ports, warnings, ask, askOwners, askUnits, isPhysical, lacksRoom },
     parts.store.contents.entries,
   );
   const daemon: EngineObjects["daemon"] = {

@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setImmediate as settle } from "node:timers/promises";
+import { PROFILES } from "../../configuration/profiles.ts";
 import { keepReserving } from "../../daemon/machine/unreserved.ts";
+import { roomFault } from "../../daemon/operations/reloadroom.ts";
 import type { UnitState } from "../../services/agents/unit.ts";
 import type { Finding } from "../../services/types.ts";
+import { Play } from "../replica/play.ts";
 import { documentOf, yamlWith } from "../services/resources/documents.ts";
 
 test("R15: a unit that systemd has not reserved holds its group back, until a later try succeeds", async (t) => {
@@ -39,4 +42,20 @@ test("R15: a unit that systemd has not reserved holds its group back, until a la
     for (const { text } of findings) assert.match(text, /^new.service is not reserved.*not enough space/);
     t.mock.timers.tick(10_000);
   }
+});
+
+test("R15: only a new member waits for a node whose systemd has no room to reload", async () => {
+  const before = documentOf(yamlWith("{unit: old.service}"));
+  const ledger = new Play(PROFILES.fast).leading().replica.ledger;
+  const nodes = ledger.document!.nodes;
+  const faultWith = (members: string, full: string = nodes[0]!.name) =>
+    roomFault(
+      { ...ledger, document: before },
+      { ...documentOf(yamlWith(members)), nodes },
+      async (node) => node === full,
+    );
+  for (const member of ["{unit: new.service}", "{lsb: database}"])
+    assert.match((await faultWith(`{unit: old.service}, ${member}`)) ?? "", /less than 16 MiB free on n1,/);
+  assert.equal(await faultWith("{unit: old.service}, {command: [server]}"), null);
+  assert.equal(await faultWith("{unit: new.service}", "absent"), null);
 });
