@@ -20,6 +20,10 @@ const RETRY_MS = 10_000;
 type Named = Resource & Pick<ResourceSpec, "name" | "reliesOnGuard">;
 
 let isReloadDue = false;
+/** The members whose drop-ins wait for a reload, and why the last one has failed. */
+const unread = new Map<string, string | null>();
+
+export const whyUnblocked = (name: string): string | null => unread.get(name) ?? null;
 
 const ownerOf = (runtimeDirectory: string): string => `X-Leasehold-Mount=${runtimeDirectory} `;
 const hashOf = (value: unknown): string =>
@@ -97,7 +101,9 @@ export function tieToPermit(unit: string, resource: Omit<Named, "name">, operati
   // No guard ends the unit. During the member's start, G14 finds it and says what to write instead.
   const paths = [bootMarkIn(runtimeDirectory), resource.reliesOnGuard ? starting : `!${direct}`, permit];
   // `Reservations` takes a plain ConditionPathExists= for its own.
-  const conditions = paths.map((path) => `ConditionPathExistsGlob=${path}\n`).join("");
+  const lines = (kind: string): string => paths.map((path) => `${kind}PathExistsGlob=${path}\n`).join("");
+  // A later drop-in that lifts one condition lifts all.
+  const conditions = lines("Condition") + lines("Assert");
   // A restart by systemd tests no condition.
   const rule = `${conditions}[Service]\nRestart=no`;
   if (!needsPermit(unit) || dropInsWith(rule).some((each) => each.unit === unit))
@@ -128,6 +134,7 @@ ${rule}
 ${ownerOf(operation.runtimeDirectory)}${key}
 `;
   writeDropIn(unit, text);
+  unread.set(operation.name, whyUnblocked(operation.name));
   reloadSoon(operation);
 }
 
@@ -148,13 +155,16 @@ function reloadSoon({ warn }: Pick<Operation, "warn">, after = ADOPTIONS_MS - pr
   if (isReloadDue) return;
   isReloadDue = true;
   sleep(Math.max(0, after), null, { ref: after < RETRY_MS })
-    .then(() => {
+    .then(async () => {
       isReloadDue = false;
-      return reloadSystemd();
+      const names = [...unread.keys()];
+      await reloadSystemd();
+      for (const name of names) unread.delete(name);
     })
     .catch((error) => {
-      if (after < RETRY_MS)
-        warn(`systemd may start it without a lease, until it reloads: ${messageOf(error)}`);
+      const why = `systemd may start it without a lease, until it reloads: ${messageOf(error)}`;
+      if (after < RETRY_MS) warn(why);
+      for (const name of unread.keys()) unread.set(name, why);
       reloadSoon({ warn }, RETRY_MS);
     });
 }

@@ -100,6 +100,9 @@ If Leasehold is gone from this machine, delete it and
 [Unit]
 ConditionPathExists=${bootMarkIn(runtimeDirectory)}
 ConditionPathExists=${permit}
+# A later drop-in that lifts one condition lifts all.
+AssertPathExists=${bootMarkIn(runtimeDirectory)}
+AssertPathExists=${permit}
 ${disks}${order}[Service]
 Restart=no
 TimerSlackNSec=${tagOf(runtimeDirectory, name)}

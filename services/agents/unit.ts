@@ -2,15 +2,17 @@
  * Runs a systemd unit as a service. systemd starts and stops it, and a service guard enforces the deadline as
  * for a command. Only Leasehold can start it (`reserved.ts`).
  */
-import { dirname } from "node:path";
+import { basename, dirname } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Millis } from "../../consensus/core/types.ts";
 import { LeaseholdError, messageOf } from "../../errors.ts";
 import { UNIT_STOP_FACTOR } from "../port.ts";
 import { cgroupMount, isPopulated } from "./cgroup.ts";
 import { hasRunNothing, noteOwnStart } from "./emptyruns.ts";
+import { DROP_IN } from "./files.ts";
 import { HeldBackJobs } from "./heldback.ts";
 import { noteRunning, strayNoteOf, strayServerOf } from "./pidfiles.ts";
+import { textOf } from "./storage/kernelfiles.ts";
 import { hasSystemd, systemctl } from "./systemctl.ts";
 import { type AskUnits, sharedPoll } from "./unitpoll.ts";
 import {
@@ -317,6 +319,19 @@ export function describeStray(unit: string, state: UnitState): string | null {
   );
 }
 
+/** An empty setting in a later drop-in lifts all of its kind. The reservation holds while one kind remains. */
+function describeLifting(state: UnitState): string | null {
+  for (const { dropIns } of [state, ...state.parts.values()]) {
+    const later = dropIns.filter((file) => basename(file) > DROP_IN);
+    const [first, second] = [/^\s*Condition\w+\s*=\s*$/m, /^\s*Assert\w+\s*=\s*$/m].map((reset) =>
+      later.find((file) => reset.test(textOf(file))),
+    );
+    if (first && second)
+      return `${second} lifts the unit's reservation; give it a name that sorts before ${DROP_IN}`;
+  }
+  return null;
+}
+
 /** What would start or keep the unit without Leasehold (R15); null when nothing does. */
 export function foreignUnit(unit: string, state: UnitState, ours: boolean): string | null {
   const missing = missingUnit(unit, state);
@@ -332,7 +347,7 @@ export function foreignUnit(unit: string, state: UnitState, ours: boolean): stri
       `${first}run: systemctl disable ${own}`
     );
   }
-  const stray = describeStray(unit, state);
+  const stray = describeStray(unit, state) ?? describeLifting(state);
   if (stray !== null) return stray;
   const [running] = [
     ...[[unit, state] as const, ...state.parts].flatMap(([name, each]) => (runs(each) ? name : [])),

@@ -5,6 +5,7 @@ import { messageOf } from "../../../errors.ts";
 import { diskNameOf, isStorage, mountOf } from "../../disknames.ts";
 import type { ResourceSpec } from "../../port.ts";
 import { isLasting } from "../../resources.ts";
+import { whyUnblocked } from "../blockedunits.ts";
 import { mountOfDisk } from "../storage/disks.ts";
 import { takenBy } from "../storage/samedisk.ts";
 import { type Health, type StartOperation, works } from "./agent.ts";
@@ -82,6 +83,8 @@ export function probeResource(
     const taken = await takenBy(diskNameOf(spec), around?.taken ?? [], operation.run);
     if (taken !== null) return { type: "unclear", why: taken };
     if (state === "failed" && mayHaveDisk && !provesAbsence(spec, health, around)) return inDoubt(why);
+    const unblocked = whyUnblocked(spec.name);
+    if (unblocked !== null) return { type: around === undefined ? "unfit" : "unclear", why: unblocked };
     if (setting !== null) return { type: "unfit", why: setting };
     // Newer versions of the agent say "stopped" when the engine is down.
     if (state === "stopped" && spec.standsAlone && spec.subject === "heartbeat:docker") {

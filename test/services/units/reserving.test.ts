@@ -95,6 +95,23 @@ test("R15: the next daemon makes up for a reload that systemd has refused", asyn
   assert.match(await dropIns(), /leasehold/);
 });
 
+test("R15: a later drop-in that lifts the conditions frees no unit, and one that lifts all is named", async () => {
+  const unit = "lifted.service";
+  const lift = async (lines: string): Promise<void> => {
+    await machine.write(`/etc/systemd/system/${unit}.d/zz-local.conf`, `[Unit]\n${lines}\n`);
+    await machine.run(["systemctl", "daemon-reload"]);
+  };
+  await machine.write(`/etc/systemd/system/${unit}`, "[Service]\nExecStart=sleep 99\n");
+  const driver = newDriver();
+  await driver.ask("reserve", { unit });
+  await lift("ConditionVirtualization=");
+  await machine.tryRun(["systemctl", "start", unit]);
+  assert.notEqual((await machine.tryRun(["systemctl", "is-active", unit])).status, 0);
+  assert.doesNotMatch(String((await driver.ask("findings", { unit })).value), /lifts/);
+  await lift("ConditionVirtualization=\nAssertPathExists=");
+  assert.match(String((await driver.ask("findings", { unit })).value), /zz-local.conf lifts the unit's/);
+});
+
 test("a permit that a disk has kept from an earlier boot starts nothing (G9)", async () => {
   const driver = newDriver();
   await driver.ask("reserve", { unit: "demo.service" });
