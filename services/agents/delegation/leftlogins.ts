@@ -20,10 +20,25 @@ sub present_runs {
   @unit_of_run{keys %units} = values %units;
   return %units;
 }
+sub run_of_cgroup {
+  my ($above, $unit) = get("/proc/$_[0]/cgroup") =~ m{^0::(.*)/_?([^/]+\.service)(?!.*\.scope)(?:/.*)?$}m or return;
+  my ($user) = $above =~ m{/user\@(\d+)\.service};
+  return run_of(!defined $user ? '--system' : $user == $> ? '--user' : "--user=$user", $unit) =~ s/^-$//r;
+}
+sub topmost_of {
+  my ($pid) = @_;
+  for (1 .. 1000) {
+    my ($parent) = parent_and_birth($pid);
+    last if $parent <= 1 || get("/proc/$parent/comm") eq "systemd\n";
+    $pid = $parent;
+  }
+  return $pid;
+}
 # sudo and env -i drop the variables, and systemd-run --scope gives one of them the scope's own.
 sub note_opener {
   my ($scope, $pid) = @_;
   my $opener = $opener_of{$scope};
+  $opener->{topmost} ||= topmost_of($pid);
   # A user's systemd is the parent of its units' commands, and has a run of its own.
   for (; $pid > 1 && get("/proc/$pid/comm") ne "systemd\n"; ($pid) = parent_and_birth($pid)) {
     my ($run) = variable_of($pid, 'INVOCATION_ID') =~ /^([0-9a-f]{32})\z/;
@@ -31,8 +46,7 @@ sub note_opener {
     $opener->{command} ||= $command;
     $words_of_command{$command} ||= get("/proc/$command/cmdline") =~ tr/\0/ /r if $command;
     $variables_of_command{$command} ||= get("/proc/$command/environ") if $command;
-    my ($unit) = $run ? () : get("/proc/$pid/cgroup") =~ m{^0::/system\.slice/(?:.*\.slice/)?([^/]+\.service)$}m;
-    $run = run_of('--system', $unit) =~ s/^-$//r if $unit;
+    $run ||= run_of_cgroup($pid);
     $opener->{run} ||= $run;
     # A server's own processes lack that variable.
     $opener->{is_of_step} ||= $words_of_command{$command} || variable_of($pid, 'MAINPID');
@@ -255,7 +269,8 @@ sub is_jobs_work {
   my @its_start = (field_of($manager, "INVOCATION_ID=$run"), 'JOB_TYPE=start');
   my $is_task = $state->{Type} eq 'oneshot' || ($state->{ExecStartPre} || $state->{ExecCondition})
     && last_logged($manager, 'JOB_RESULT', 'failed|timeout', @its_start);
-  my $is_main = $command && $command == $state->{ExecMainPID} && $state->{Type} ne 'oneshot';
+  my $first = $command || $opener_of{$scope}{topmost};
+  my $is_main = $first && $first == $state->{ExecMainPID} && $state->{Type} ne 'oneshot';
   return is_called($manager, $state)
     && ($is_task && !$is_present || !$is_main && may_leave_nothing($manager, $state, $run, $scope));
 }

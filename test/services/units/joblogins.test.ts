@@ -9,7 +9,7 @@ const LOGIN = `su - -c '${WORK} | cat'`;
 const GOES_ON = "until [ -e /run/go ]; do sleep 0.1; done";
 const RELOADS = "Type=simple\nExecStart=sleep 99\nExecReload=sh /run/dump.sh";
 const FORKS = "Type=forking\nExecStart=sh /run/dump.sh";
-const CLEARED = "env -i PATH=/usr/bin sh /run/dump.sh";
+const CLEARED = "env -i PATH=/usr/bin:/usr/sbin sh /run/dump.sh";
 const [STOP, GO] = ["systemctl stop dump", ": >/run/go"];
 
 interface Scene {
@@ -218,6 +218,17 @@ const ENDED: Record<string, Scene> = {
       ],
     ]),
   ),
+  "runuser without variables, in a slice of the site": {
+    script: `runuser -l -c '${WORK} | cat'`,
+    lines: `Slice=backup.slice\nExecStart=${CLEARED}`,
+    end: STOP,
+  },
+  "a reload's runuser without variables, in a delegated cgroup": {
+    script: `runuser -l -c '${WORK} & sleep 1'; exit 1`,
+    lines: `Type=simple\nDelegate=yes\nExecStart=sleep 99\nExecReload=${CLEARED}`,
+    job: `systemctl start dump; systemctl reload dump; ${GOES_ON}`,
+    end: GO,
+  },
   "a forgotten preparation that has become the program of a start with a variable": {
     script: `[ "$1" ] || exec sh /run/dump.sh migrate; [ $1 = start ] || su - -c '${WORK} &'`,
     lines: `${FORKS} $VERB\nEnvironment=VERB=start\nRemainAfterExit=yes\nExecStartPre=/bin/dash /run/dump.sh`,
@@ -353,9 +364,9 @@ const SPARED: Record<string, Scene> = {
     end: GO,
   },
   "the login of a server without variables": {
-    script: `sleep 1; ${LOGIN}`,
-    lines: `Type=simple\nExecStartPre=id\nExecStart=${CLEARED}\nExecReload=id`,
-    job: `systemctl start dump; ${GOES_ON}`,
+    script: `sleep 2; ${LOGIN}`,
+    lines: `Type=simple\nExecStartPre=id\nExecStart=${CLEARED}\nExecReload=false`,
+    job: `systemctl start dump; systemctl reload dump; ${GOES_ON}`,
     end: GO,
   },
   "the login of a forgotten server that accepts its end by SIGTERM": {
