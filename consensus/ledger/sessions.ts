@@ -141,6 +141,8 @@ export function ready(ledger: Ledger, command: CommandOf<"ready">): LedgerEvent[
   putSession(ledger, { ...record, owed, ready: { revision, guard, reason, ...said, ...leaving } });
   recordActive(ledger, record.id, unfit, answered);
   if (command.leaving) excuseBystander(ledger, record.id.node);
+  // It gives no further probe, and its objections end before its session (X3).
+  if (command.leaving && owed.length > 0) recordUncleared(ledger, { ...record, owed });
   if (disks) recordDisks(ledger, record.id.node, disks);
   for (const lease of heldBy(ledger, record.id)) {
     // The holder knows this revision, so its accepted proofs apply from here on (N10).

@@ -237,6 +237,23 @@ test("X3: a new member waits for a node whose session ends before a probe has cl
   }
 });
 
+test("X3: so it does as soon as such a node shuts down", () => {
+  const ofUnit = groupWith("{unit: db.service}", "proofs: hard");
+  for (const cause of ["not-probed", "not-clear", null] as const) {
+    const world = new World();
+    world.done({ type: "raise-level", to: 4, by: "" });
+    world.configure(document({ groups: [] }));
+    world.join(a, b, c);
+    world.configure(document({ groups: [ofUnit] }));
+    for (const each of [a, b]) world.ready(each);
+    const unfit = cause === null ? [] : [{ group, reason: cause, cause }];
+    world.done({ type: "ready", session: c, revision: 2, guard: true, reason: "", unfit, leaving: true });
+    const isHeldBack = world.ledger.active.some(({ node }) => node === c.node);
+    const objection = probeObjection(world.ledger, ofUnit, alpha, () => true);
+    assert.deepEqual([isHeldBack, objection !== null], [cause !== null, cause !== null], `${cause}`);
+  }
+});
+
 test("X11: a witness may see a new disk too", () => {
   const { world, objection } = newDisk();
   const nodes = document().nodes.map((node) =>
