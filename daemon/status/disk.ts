@@ -2,7 +2,7 @@
 import type { NodeId } from "../../consensus/core/types.ts";
 import type { DiskStatus } from "../../consensus/diskcertification.ts";
 import { heardOf } from "../../consensus/sessions/liveness.ts";
-import { describeLostWrites } from "../../services/agents/storage/parts.ts";
+import { describeLostWrites } from "../../services/agents/storage/btrfs.ts";
 import type { NodeParts } from "../parts.ts";
 
 const wipeAdvice = (self: NodeId): string =>

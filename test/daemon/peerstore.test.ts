@@ -9,7 +9,7 @@ test("R13: a peer that has restarted out of this node's hearing is no old copy",
     self: "alpha",
     vouched: { type: "certified" },
     timing: { ttl: 1000 },
-    ledger: { document: { nodes: [{ name: "alpha" }, { name: "beta" }] } },
+    ledger: { document: { nodes: [{ name: "alpha" }, { name: "beta" }] }, leases: new Map() },
     liveness: { peers: new Map([["beta", { heard: { newest: {}, receivedAt: 0 } }]]) },
     doubtOf: () => ({ kind: "older" }),
   };

@@ -10,11 +10,11 @@ import { lacksMount } from "../../consensus/ledger/knowndisks.ts";
 import type { DiskIdentity } from "../../consensus/ledger/types.ts";
 import { cgroupMount } from "../../services/agents/cgroup.ts";
 import type { RunProgram } from "../../services/agents/resources/agent.ts";
+import { describeLostWrites } from "../../services/agents/storage/btrfs.ts";
 import { knownDisk } from "../../services/agents/storage/disks.ts";
 import { ambiguityOf, identityOf, inspect } from "../../services/agents/storage/identity.ts";
 import { listMounts } from "../../services/agents/storage/mounts.ts";
 import { diskOf, NamedMounts } from "../../services/agents/storage/namedmounts.ts";
-import { describeLostWrites } from "../../services/agents/storage/parts.ts";
 import { canReach, pathOf } from "../../services/agents/storage/signatures.ts";
 import { folder, isMounted, node, outsider, resource, runner, sh, start, stop, warning } from "./bench.ts";
 import {

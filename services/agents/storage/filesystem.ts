@@ -14,6 +14,7 @@ import {
 } from "../resources/agent.ts";
 import { isShuttingDown } from "../systemctl.ts";
 import { ruleOutOtherMounts } from "./bootmounts.ts";
+import { describeLostWrites } from "./btrfs.ts";
 import { DIRECT_READ } from "./directread.ts";
 import { btrfsOf, findSource, isNameOfContent, isOf, knownDisk, mountPointOf, namesDisk } from "./disks.ts";
 import {
@@ -31,7 +32,6 @@ import { whyUnmountable } from "./mountfailure.ts";
 import { isWithin, listMounts, type Mount, mountsToward, withMountsOn } from "./mounts.ts";
 import { otherGroupsOn, spareOriginals } from "./othermounts.ts";
 import { forgetMount, notedMount, noteMount, ownMount, type Place, showsWhatIsAsked } from "./ownmount.ts";
-import { describeLostWrites } from "./parts.ts";
 import { withPin } from "./pin.ts";
 import { learnLayout, requireRecoverable, requireUnusedByGroup, stampMount, thaw } from "./preparations.ts";
 import { whyReplaced, whyStaleBind } from "./replaced.ts";

@@ -15,13 +15,14 @@ import {
 import type { Resource, ResourceSpec } from "../../port.ts";
 import type { Operation, RunProgram } from "../resources/agent.ts";
 import { DiskChoices } from "../resources/diskchoices.ts";
+import { isBtrfs, LAG_CURE } from "./btrfs.ts";
 import { DIRECT_READ } from "./directread.ts";
 import { type Disk, knownDisk, type Source } from "./disks.ts";
 import { isOldLog, noteJournal, withJournal } from "./journals.ts";
 import { USUAL_TYPES } from "./keeperscript.ts";
 import { namesIn } from "./kernelfiles.ts";
 import { devicesWithin, extentOf, extentOfFile, extentOfMedium, mediumOf } from "./media.ts";
-import { isBtrfs, journalOf, LAG_CURE, mountedPartsOf, type Parts, partNamesIn, partsOf } from "./parts.ts";
+import { journalOf, mountedPartsOf, type Parts, partNamesIn, partsOf } from "./parts.ts";
 import { copyOf, devicesBeside, hidesMounts } from "./signatures.ts";
 
 /** Prints `mounts` for each file system that the start of a disk could be. Zeros would pass for an old copy. */

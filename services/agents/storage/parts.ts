@@ -2,6 +2,7 @@
 import { type DiskIdentity, FIXED_NAME, isWorldwide } from "../../disknames.ts";
 import type { Resource } from "../../port.ts";
 import type { Operation } from "../resources/agent.ts";
+import { isBtrfs, sysFolderOf } from "./btrfs.ts";
 import { type Disk, knownDisk } from "./disks.ts";
 import { namesIn } from "./kernelfiles.ts";
 import { attribute, devicesWithin, type Extent, extentOf, extentOfMedium, mediumOf } from "./media.ts";
@@ -12,33 +13,11 @@ import { lateWritesTo, writersOf } from "./writers.ts";
 const idsOf = (numbers: readonly string[]): string[] =>
   [...new Set(numbers.map((number) => mediumOf(extentOf(number))))].filter(isWorldwide).sort();
 
-const folderOf = (fileSystem: string): string => `/sys/fs/${fileSystem.replace(" ", "/")}`;
-
 /** Those of a Btrfs that this kernel has mounted. It opens no device. */
 export function mountedPartsOf(fileSystem: string): string[] {
-  const folder = `${folderOf(fileSystem)}/devices`;
+  const folder = `${sysFolderOf(fileSystem)}/devices`;
   return idsOf(namesIn(folder).map((name) => attribute(`${folder}/${name}/dev`)));
 }
-
-export const LAG_CURE = 'see "A device of a Btrfs that has been away" in storage.md';
-
-/**
- * About a device that has been away. Btrfs levels its generation at the next commit, but keeps these counts.
- * Null for any other file system, and for one that is not mounted here.
- */
-export function describeLostWrites(fileSystem: string, name: string): string | null {
-  const folder = `${folderOf(fileSystem)}/devinfo`;
-  const ids = isBtrfs(fileSystem) ? namesIn(folder) : [];
-  const failed = ids.filter((id) =>
-    /^(write|flush)_errs [1-9]/m.test(attribute(`${folder}/${id}/error_stats`)),
-  );
-  return ids.length < 2 || failed.length === 0
-    ? null
-    : `device ${failed.join(" and ")} of the Btrfs ${name} has missed writes, ` +
-        `so files without checksums may show old data; ${LAG_CURE}`;
-}
-
-export const isBtrfs = (fileSystem: string): boolean => fileSystem.startsWith("btrfs ");
 
 export interface Parts {
   readonly parts: readonly string[];

@@ -5,12 +5,12 @@ import type { Resource, ResourceSpec } from "../../port.ts";
 import { groupOf } from "../files.ts";
 import type { Operation, StartOperation } from "../resources/agent.ts";
 import { ResourceRecords } from "../resources/records.ts";
+import { isBtrfs } from "./btrfs.ts";
 import { realPathBy, type Source } from "./disks.ts";
 import { requireClearedDisk } from "./identity.ts";
 import { mayHaveExternalJournal } from "./journals.ts";
 import { textOf } from "./kernelfiles.ts";
 import { isWithin, type Mount } from "./mounts.ts";
-import { isBtrfs } from "./parts.ts";
 import { nameUsers, usersOf } from "./users.ts";
 
 /** A scan reads every disk of the machine, and any may hang, so a Btrfs on one device goes without. */

@@ -23,6 +23,7 @@ import { ResourceRecords } from "../resources/records.ts";
 import { Queues } from "../spawnqueue.ts";
 import { activeVolume } from "./activevolumes.ts";
 import { ruleOutMountsById } from "./bootmounts.ts";
+import { isBtrfs } from "./btrfs.ts";
 import { type Disk, findSource, isOf, knownDisk, mountPointOf } from "./disks.ts";
 import { isContainer, usersOfBlocks, usersOfDisks } from "./diskusers.ts";
 import { formerDisks, sequenceOf } from "./formerdisks.ts";
@@ -30,7 +31,7 @@ import { type Further, identityOf, inspect, isSurelyNoneOf } from "./identity.ts
 import { activeLayerOf } from "./layers.ts";
 import { devicesWithin, extentOf, extentOfMedium, isInFile, isOtherPathTo, mediumOf } from "./media.ts";
 import { listMounts } from "./mounts.ts";
-import { furtherExtentsOf, isBtrfs, mountedPartsOf, writerOfParts } from "./parts.ts";
+import { furtherExtentsOf, mountedPartsOf, writerOfParts } from "./parts.ts";
 import { devicesWith } from "./signatures.ts";
 import { mayBeImage, type Named, possibleTwinsOf, useByTwin } from "./twins.ts";
 import { deviceMounts, mountsOver, nameUsers, type User } from "./users.ts";

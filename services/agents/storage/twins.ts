@@ -4,6 +4,7 @@ import { type DiskIdentity, FIXED_NAME, lacksMount, mountedNameOf } from "../../
 import type { Resource, ResourceSpec } from "../../port.ts";
 import { PHRASES, ResourceError } from "../../resources.ts";
 import type { Operation } from "../resources/agent.ts";
+import { isBtrfs } from "./btrfs.ts";
 import { type Disk, findSource, namesDisk, type Source } from "./disks.ts";
 import { usersOfBlocks } from "./diskusers.ts";
 import { identityOf } from "./identity.ts";
@@ -19,7 +20,7 @@ import {
   mediumOf,
   overlap,
 } from "./media.ts";
-import { furtherExtentsOf, isBtrfs, writerOfParts } from "./parts.ts";
+import { furtherExtentsOf, writerOfParts } from "./parts.ts";
 import { hadAnother, hidesMounts, mountedDevicesWith } from "./signatures.ts";
 import { mountsOver, nameUsers, type User } from "./users.ts";
 import { allWriters, type Writer, writersOf } from "./writers.ts";
